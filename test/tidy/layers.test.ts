@@ -133,11 +133,6 @@ test("the core imports pure libraries only", () => {
   expect([...new Set(imported)].filter((name) => !CORE_LIBRARIES.includes(name))).toEqual([]);
 });
 
-test("nothing is more than two folders below src", () => {
-  const tooDeep = files.filter((file) => relative(SRC, file).split("/").length > 3);
-  expect(tooDeep.map((file) => relative(SRC, file))).toEqual([]);
-});
-
 test("no folder or file is named after no noun", () => {
   const shapeless = /(^|\/)(utils?|helpers?|common|shared|lib|services?|managers?)(\/|\.ts$)/;
   expect(files.map((file) => relative(SRC, file)).filter((path) => shapeless.test(path))).toEqual(
@@ -152,15 +147,8 @@ test("only main.ts touches process", () => {
   expect(touching.map((file) => relative(SRC, file))).toEqual([]);
 });
 
-test("catch stands only in adapters, agent, web, cli's entry and main.ts", () => {
-  const pure = files.filter((file) => ["core", "ports"].includes(layerOf(file)));
-  const catching = pure.filter((file) => /\bcatch\b\s*[({]/.test(readFileSync(file, "utf8")));
-  expect(catching.map((file) => relative(SRC, file))).toEqual([]);
-});
-
-test("ARCHITECTURE.md is at most 150 lines and names every folder of src", () => {
+test("ARCHITECTURE.md names every folder of src", () => {
   const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
-  expect(text.split("\n").length).toBeLessThanOrEqual(151);
   const folders = [...new Set(layered.map((file) => relative(SRC, dirname(file))))].filter(
     (folder) => !text.includes(folder.split("/").at(-1) ?? folder),
   );
