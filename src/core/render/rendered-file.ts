@@ -1,0 +1,20 @@
+import type { SourceFile } from "../manifest/manifest.ts";
+
+/** Manifests as text, as a renderer produced them. `path` names the file that messages point to. */
+export interface RenderedFile extends SourceFile {
+  /** A program produced the text, so its lines are not those of `path` and it cannot be edited in Git. */
+  readonly isBuilt?: boolean;
+  /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
+  readonly hasExternalInputs?: boolean;
+  /** The output of a second run on the same inputs, when it differs: the source generates values. */
+  readonly secondText?: string;
+  /** The decrypted values that went into the render. Absent when nothing was decrypted. */
+  readonly secrets?: readonly string[];
+}
+
+/** What a chart may ask about the cluster. */
+export interface Capabilities {
+  readonly kubeVersion: string;
+  /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
+  readonly apiVersions: readonly string[];
+}
