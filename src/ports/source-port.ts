@@ -14,6 +14,10 @@ export interface SourcePort {
   findTip(): Promise<string>;
   /** All entries of the commit's tree under the stack's path. A commit that was lost is fetched by its id. */
   readTree(commit: string): Promise<readonly TreeEntry[]>;
+  /** All entries of the commit's tree, also those outside the stack's path. An entry's `oid` is a hash of its content. */
+  readRepositoryTree(commit: string): Promise<readonly TreeEntry[]>;
+  /** A blob's exact bytes. For a symlink: its target. */
+  readBytes(blob: string): Promise<Uint8Array>;
   /** A blob as UTF-8 text; throws `too-large` over 4 MiB. For a symlink: its target. */
   readText(blob: string): Promise<string>;
   readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }>;

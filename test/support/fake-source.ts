@@ -46,6 +46,14 @@ export class FakeSource implements SourcePort {
     return tree;
   }
 
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.readTree(commit);
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return Buffer.from(await this.readText(blob));
+  }
+
   async readText(blob: string): Promise<string> {
     await this.#ask("blob");
     return this.#texts.get(blob) ?? "";

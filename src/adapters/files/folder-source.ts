@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Dirent } from "node:fs";
 import { readdir, readFile, readlink } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
+import pLimit from "p-limit";
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { BuiltKustomization, Relation, SourcePort } from "../../ports/source-port.ts";
@@ -15,6 +16,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([".git", "node_modules"]);
 /** A folder of the working tree as it is now, in place of a commit: for `validate` before anything is committed. */
 export class FolderSource implements SourcePort {
   readonly #folder: string;
+  readonly #limit = pLimit(16);
   /** Paths of files, and targets of links, by the id that `readTree` gave them. */
   readonly #paths = new Map<string, string>();
   readonly #targets = new Map<string, string>();
@@ -32,12 +34,21 @@ export class FolderSource implements SourcePort {
     return entries.toSorted((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  async readText(blob: string): Promise<string> {
+  async readRepositoryTree(): Promise<readonly TreeEntry[]> {
+    return await this.readTree();
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
     const target = this.#targets.get(blob);
-    if (target !== undefined) return target;
+    return target === undefined
+      ? await readFile(this.#paths.get(blob) ?? blob)
+      : Buffer.from(target);
+  }
+
+  async readText(blob: string): Promise<string> {
+    const bytes = await this.readBytes(blob);
+    if (bytes.length <= FILE_BYTES_MAX) return Buffer.from(bytes).toString("utf8");
     const path = this.#paths.get(blob) ?? blob;
-    const bytes = await readFile(path);
-    if (bytes.length <= FILE_BYTES_MAX) return bytes.toString("utf8");
     throw new SourceError("too-large", `${relative(this.#folder, path)} is larger than 4 MiB`);
   }
 
@@ -72,6 +83,7 @@ export class FolderSource implements SourcePort {
         .map(async (each) => {
           const path = join(folder, each.name);
           if (each.isDirectory()) return this.#listAll(path);
+          if (!each.isFile() && !each.isSymbolicLink()) return [];
           return [await this.#describe(path, each.isSymbolicLink())];
         }),
     );
@@ -79,9 +91,10 @@ export class FolderSource implements SourcePort {
   }
 
   async #describe(path: string, isLink: boolean): Promise<TreeEntry> {
-    const oid = createHash("sha256").update(path).digest("hex");
     // A link's text is its target, as Git stores it.
-    if (isLink) this.#targets.set(oid, await readlink(path));
+    const content = await this.#limit(async () => (isLink ? readlink(path) : readFile(path)));
+    const oid = createHash("sha256").update(content).digest("hex");
+    if (typeof content === "string") this.#targets.set(oid, content);
     else this.#paths.set(oid, path);
     const kind = isLink ? "symlink" : "file";
     return { path: relative(this.#folder, path).split(sep).join("/"), kind, oid };

@@ -11,6 +11,8 @@ export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePor
   return {
     findTip: async () => folder.findTip(),
     readTree: async (id) => sideOf(id).readTree(id),
+    readRepositoryTree: async (id) => sideOf(id).readRepositoryTree(id),
+    readBytes: async (blob) => sideOf(blob).readBytes(blob),
     readText: async (blob) => sideOf(blob).readText(blob),
     readCommit: async (id) => sideOf(id).readCommit(id),
     buildKustomization: async (request) => sideOf(request.commit).buildKustomization(request),

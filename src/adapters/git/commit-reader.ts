@@ -49,6 +49,10 @@ export class CommitReader {
     return await this.#trees.list({ oid, path });
   }
 
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return await this.#blobs.readBytes(blob);
+  }
+
   async readText(blob: string): Promise<string> {
     return await this.#blobs.readText(blob);
   }

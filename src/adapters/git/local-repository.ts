@@ -59,6 +59,14 @@ export class LocalRepository implements SourcePort {
     );
   }
 
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.#reading(commit, async (reader) => await reader.readTree(commit, "."));
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return await this.#reading(undefined, async (reader) => await reader.readBytes(blob));
+  }
+
   async readText(blob: string): Promise<string> {
     return await this.#reading(undefined, async (reader) => await reader.readText(blob));
   }

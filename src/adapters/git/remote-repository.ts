@@ -34,6 +34,14 @@ export class RemoteRepository implements SourcePort {
     return await this.#reading(commit, async () => await this.#reader.readTree(commit, this.#path));
   }
 
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.#reading(commit, async () => await this.#reader.readTree(commit, "."));
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return await this.#clone.reading(async () => await this.#reader.readBytes(blob));
+  }
+
   async readText(blob: string): Promise<string> {
     return await this.#clone.reading(async () => await this.#reader.readText(blob));
   }
