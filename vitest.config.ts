@@ -63,6 +63,17 @@ export default defineConfig({
         },
       },
       {
+        // Real programs such as helm, sops and sshd, without a real cluster.
+        test: {
+          name: "programs",
+          maxWorkers: 2,
+          include: ["test/programs/**/*.test.ts"],
+          testTimeout: 60_000,
+          hookTimeout: 60_000,
+          maxConcurrency: 12,
+        },
+      },
+      {
         // The page as people see it, in the machine's Chromium.
         test: {
           name: "browser",

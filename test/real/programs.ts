@@ -1,0 +1,105 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { ENVIRONMENT } from "./environment.ts";
+
+interface Program {
+  /** The executable's file name, if it differs from the key. */
+  readonly file?: string;
+  /** A pinned conda-forge package, installed into the cache folder. */
+  readonly conda?: string;
+  readonly debian?: string;
+  /** What `<file> version` must print for a program on the PATH to be accepted. */
+  readonly version?: RegExp;
+}
+
+const PROGRAMS = {
+  helm: { conda: "kubernetes-helm=4.2.0", version: /Version:"v?4\./ },
+  helm3: { file: "helm", conda: "kubernetes-helm=3.19.0", version: /Version:"v?3\./ },
+  kustomize: { conda: "kustomize=5.8.1" },
+  sops: { conda: "go-sops=3.13.1" },
+  kubectl: { conda: "kubernetes-client=1.34.3" },
+  "age-keygen": { debian: "age" },
+  chromium: { debian: "chromium" },
+  "docker-registry": { debian: "docker-registry" },
+  gpg: { debian: "gnupg" },
+  ssh: { debian: "openssh-client" },
+  "ssh-keygen": { debian: "openssh-client" },
+  sshd: { debian: "openssh-server" },
+} satisfies Record<string, Program>;
+
+type ProgramName = keyof typeof PROGRAMS;
+
+/** Written last, so an interrupted installation is never used. */
+const INSTALLED_MARKER = ".installed";
+const INSTALL_TIMEOUT_MS = 600_000;
+
+/**
+ * The absolute path of a real program: the pinned copy in the cache folder, or else the one on the PATH.
+ * @throws {Error} if it is missing. The message says how to install it.
+ */
+export function programPath(name: ProgramName): string {
+  const path = findProgram(name, PROGRAMS[name]);
+  if (path === undefined) throw new Error(missingMessage(name, PROGRAMS[name]));
+  return path;
+}
+
+/** A PATH for the code under test: the folders of these programs, then the machine's PATH. */
+export function pathWith(...names: readonly ProgramName[]): string {
+  const folders = names.map((name) => dirname(programPath(name)));
+  // A system folder may hold another version of a pinned program, so it must come later.
+  const pinned = folders.filter((folder) => folder.startsWith(ENVIRONMENT.cacheDir));
+  return [...new Set([...pinned, ...folders]), ENVIRONMENT.path].join(delimiter);
+}
+
+/** Installs the pinned packages if micromamba is available. Returns one message for each program that is still missing. */
+export function installPrograms(): string[] {
+  const [micromamba] = onPath("micromamba");
+  return Object.entries<Program>(PROGRAMS).flatMap(([name, program]) => {
+    const { conda } = program;
+    if (micromamba !== undefined && conda !== undefined && !isInstalled(conda)) {
+      installPackage(micromamba, conda);
+    }
+    return findProgram(name, program) === undefined ? [missingMessage(name, program)] : [];
+  });
+}
+
+function installPackage(micromamba: string, conda: string): void {
+  const prefix = prefixOf(conda);
+  process.stderr.write(`Installing ${conda} into ${prefix}\n`);
+  rmSync(prefix, { recursive: true, force: true });
+  const { status } = spawnSync(
+    micromamba,
+    ["create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", conda],
+    { stdio: ["ignore", "ignore", "inherit"], timeout: INSTALL_TIMEOUT_MS },
+  );
+  if (status === 0) writeFileSync(join(prefix, INSTALLED_MARKER), "");
+}
+
+function findProgram(name: string, { file = name, conda, version }: Program): string | undefined {
+  if (conda !== undefined && isInstalled(conda)) return join(prefixOf(conda), "bin", file);
+  return onPath(file).find(
+    (path) => version?.test(spawnSync(path, ["version"], { encoding: "utf8" }).stdout) ?? true,
+  );
+}
+
+function onPath(file: string): string[] {
+  // Debian keeps sshd in /usr/sbin, which is on root's PATH only.
+  return [...ENVIRONMENT.path.split(delimiter), "/usr/sbin"]
+    .map((folder) => join(folder, file))
+    .filter((path) => existsSync(path));
+}
+
+function prefixOf(conda: string): string {
+  return join(ENVIRONMENT.cacheDir, conda.replace("=", "-"));
+}
+
+function isInstalled(conda: string): boolean {
+  return existsSync(join(prefixOf(conda), INSTALLED_MARKER));
+}
+
+function missingMessage(name: string, { file = name, conda, debian }: Program): string {
+  return conda === undefined
+    ? `${file} is not on the PATH. On Debian, run: apt-get install ${debian}`
+    : `${file} (${conda}) was not found. Put it on the PATH, or install micromamba and run: npm run parts`;
+}
