@@ -9,9 +9,11 @@ import {
 } from "../object/json.ts";
 import { groupOf } from "../object/object-id.ts";
 import type { Problem } from "../problem.ts";
+import { findCiphertext } from "./ciphertext.ts";
 import { findIdentityProblems } from "./find-identity-problems.ts";
 import type { Lint } from "./manifest.ts";
 import { IDENTITY_KEYS, isSameKey, mendKeys } from "./mend-keys.ts";
+import { pathText } from "./path-text.ts";
 import { quoted } from "./quoted.ts";
 import { stripManifest } from "./strip-manifest.ts";
 import type { WrittenManifest } from "./written-manifest.ts";
@@ -116,6 +118,12 @@ function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
   if (isLocal(value)) {
     const what = "the annotation config.kubernetes.io/local-config keeps this object out";
     return { ...NOTHING, lints: [{ where: whereOf(source, []), what }] };
+  }
+  const encrypted = findCiphertext(value);
+  if (encrypted !== undefined) {
+    const what = `${pathText(encrypted)} is encrypted with SOPS`;
+    const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
+    return { ...NOTHING, problems: [{ where: whereOf(source, encrypted), what, expected }] };
   }
   const stripped = stripManifest(value);
   const problems = [...findIdentityProblems(value), ...stripped.problems].map(
