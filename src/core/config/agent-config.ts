@@ -3,6 +3,7 @@ import type { Association } from "../graph/association.ts";
 import type { Mode } from "../mode.ts";
 import type { VersionPath } from "../rollout/declared-version.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
+import type { SourceRef } from "../source/ref.ts";
 
 /** The normalised configuration. Times are milliseconds; paths are as written, relative to the file. */
 export interface AgentConfig {
@@ -175,10 +176,13 @@ export interface WrittenIgnoreRule {
   readonly until: string | undefined;
 }
 
-export interface SourceConfig {
-  /** `https://…`, or a folder (bare or not) relative to the config file. */
+export interface SourceConfig extends SourceRef {
+  /** An HTTPS or SSH URL, or a folder (bare or not) relative to the config file. */
   readonly url: string;
-  readonly branch: string;
+  readonly sshKeyFile?: string | undefined;
+  readonly knownHostsFile?: string | undefined;
+  /** When set, only commits signed by a key in this file are read. */
+  readonly verify?: { readonly keysFile: string } | undefined;
   /** `.` or a folder in the repository, without slashes at its ends. */
   readonly path: string;
   readonly username: string | undefined;

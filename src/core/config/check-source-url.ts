@@ -1,17 +1,25 @@
+import { isRemoteUrl, isSshUrl, parseSshAddress } from "../source/address.ts";
 import type { Checked } from "./checked.ts";
 import { isLoopback } from "./loopback.ts";
 
 const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 
-/** Checks where a repository is: `https://…` or a folder. A URL is never repeated in a problem: it may hold credentials. */
+/** Checks where a repository is: an HTTPS or SSH URL, or a folder. A URL is never repeated in a problem: it may hold credentials. */
 export function checkSourceUrl(text: string): Checked<string> {
   if (text === "" || /[\p{C}\p{Zl}\p{Zp}]/u.test(text)) {
     return complain("is empty or holds control characters");
   }
+  if (isSshUrl(text)) {
+    if (parseSshAddress(text) !== undefined) return { ok: true, value: text };
+    return {
+      ok: false,
+      what: "is not a valid SSH URL",
+      expected: "git@host:path or ssh://git@host:port/path, without a password",
+    };
+  }
   const found = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
   if (found !== null) return checkParts(text, found);
-  // `git@host:team/stack`, as git itself reads it: a colon before the first slash.
-  if (/^[^/\\]+:/.test(text)) return complain("is an ssh address, which is not supported yet");
+  if (isRemoteUrl(text)) return complain("has an unknown scheme");
   return { ok: true, value: text };
 }
 
@@ -28,9 +36,6 @@ function checkParts(text: string, found: RegExpExecArray): Checked<string> {
     case "https":
     case "http":
       return checkHttp({ text, authority, rest, isPlain: scheme.toLowerCase() === "http" });
-    case "ssh":
-    case "git+ssh":
-      return complain("is an ssh address, which is not supported yet");
     default:
       return complain("has an unknown scheme");
   }
@@ -54,6 +59,6 @@ function complain(what: string): Checked<string> {
     ok: false,
     what,
     expected:
-      "https://host/path, or a folder relative to this file (http:// only for this machine)",
+      "https://host/path, git@host:path, or a folder relative to this file (http:// only for this machine)",
   };
 }

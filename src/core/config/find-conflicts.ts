@@ -8,6 +8,7 @@ import { findPullRequestFaults } from "./find-pull-request-faults.ts";
 import { findRenameFaults } from "./find-rename-faults.ts";
 import type { LocatedYaml } from "./locate-yaml.ts";
 import { parseListen } from "./parse-listen.ts";
+import { findSourceConflicts } from "./source-keys.ts";
 import { findStackBranches, isSameRef } from "./stack-branches.ts";
 
 interface Conflict {
@@ -28,6 +29,7 @@ export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
     ...findLedgerFaults(yaml.json, stacks),
     ...findPullRequestFaults(yaml.json, stacks),
     ...stacks.flatMap(findStackFaults),
+    ...stacks.flatMap(findSourceConflicts),
     ...stacks.flatMap(findHealthFaults),
     ...stacks.flatMap((stack, index) =>
       (["modes", "secrets.templates"] as const)

@@ -1,4 +1,5 @@
 import { type Json, objectAt, type Step, textAt, valueAt } from "../object/json.ts";
+import { isRemoteUrl } from "../source/address.ts";
 import { findStackBranches, isSameRef, type StackBranches } from "./stack-branches.ts";
 
 interface PullRequestFault {
@@ -28,12 +29,12 @@ export function findPullRequestFaults(
 
 function findSourceFaults(stack: Json, index: number): readonly PullRequestFault[] {
   const url = textAt(stack, "source", "url");
-  if (url === undefined || /^https?:\/\//i.test(url)) return [];
+  if (url === undefined || isRemoteUrl(url)) return [];
   return [
     {
       path: pathOf(index),
       what: `${nameOf(index)} has no repository at a forge: the source is a folder`,
-      expected: "no such key, or an https:// URL in source.url",
+      expected: "no such key, or an HTTPS or SSH URL in source.url",
     },
   ];
 }

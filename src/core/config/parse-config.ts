@@ -74,9 +74,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     name: written.name,
     renamedFrom: written.renamedFrom,
     source: {
-      url: source.url,
-      branch: source.branch,
-      path: source.path,
+      ...source,
       username: source.username,
       tokenFile: source.tokenFile,
       tokenEnv: source.tokenEnv,

@@ -1,5 +1,6 @@
 import { type Json, textAt } from "../object/json.ts";
 import { adoptBranchOf, fillBranch } from "./fill-branch.ts";
+import { repositoryKey } from "./repository-key.ts";
 
 /** What each source, ledger and pull request of the file is, with defaults filled in. */
 export interface StackBranches {
@@ -17,9 +18,10 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
     cluster: textAt(config, "cluster", "name") ?? "",
     stack: textAt(stack, "name") ?? "",
   };
+  const url = textAt(stack, "source", "url") ?? "";
   return {
     index,
-    url: (textAt(stack, "source", "url") ?? "").replace(/(?:\.git)?\/*$/, ""),
+    url: repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, ""),
     source: textAt(stack, "source", "branch") ?? "main",
     ledger: fillBranch(textAt(stack, "reports", "branch") ?? "lockstep/{cluster}/{stack}", names),
     adopt: adoptBranchOf(names),

@@ -10,6 +10,7 @@ import { checkForgeApi, checkForgeLabel, checkForgeRepository } from "./check-pu
 import { checkSchedule } from "./check-schedule.ts";
 import { checkSourceUrl } from "./check-source-url.ts";
 import { CHECK_TEXT, checkDuration } from "./check-text.ts";
+import { checkCommit, checkSemverRange, checkTag } from "./source-keys.ts";
 import { notYet, section, text, wholeNumber } from "./written-field.ts";
 
 const HOUR_MS = 3_600_000;
@@ -56,12 +57,17 @@ const agent = section({
 const source = section({
   url: text(checkSourceUrl),
   branch: text(checkBranch).default("main"),
+  tag: text(checkTag).optional(),
+  semver: text(checkSemverRange).optional(),
+  commit: text(checkCommit).optional(),
   path: text(CHECK_TEXT.folder).default("."),
   username: plain.optional(),
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),
   caFile: plain.optional(),
-  verify: notYet(),
+  sshKeyFile: plain.optional(),
+  knownHostsFile: plain.optional(),
+  verify: section({ keysFile: plain }).optional(),
 });
 
 const association = section({

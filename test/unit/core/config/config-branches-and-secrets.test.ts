@@ -55,8 +55,8 @@ describe("G5: secrets in the config are problems and are never repeated", () => 
     ["https://hunter2secret@git.example/a", "holds credentials"],
     ["https://git.example/a?token=hunter2secret", "has a query or a fragment"],
     ["http://git.example/hunter2secret", "is not encrypted"],
-    ["git@git.example:hunter2secret/a", "is an ssh address, which is not supported yet"],
-    ["ssh://git.example/hunter2secret", "is an ssh address, which is not supported yet"],
+    ["git:hunter2secret@git.example/a", "is not a valid SSH URL"],
+    ["ssh://git:hunter2secret@git.example/a", "is not a valid SSH URL"],
     ["ftp://git.example/hunter2secret", "has an unknown scheme"],
     ["https:///hunter2secret", "names no host"],
   ])("%s", (url, what) => {

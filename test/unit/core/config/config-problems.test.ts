@@ -27,7 +27,7 @@ stacks:
       "7:16 agent.concurrency is out of range -> a whole number from 1 to 256",
       '10:43 unknown key "brnach" in stacks[0].source -> did you mean "branch"?',
       "11:11 stacks[1].name is taken by stacks[0] -> a name of its own",
-      "12:5 stacks[1].source.url is missing -> https://host/path, or a folder relative to this file (http:// only for this machine)",
+      "12:5 stacks[1].source.url is missing -> https://host/path, git@host:path, or a folder relative to this file (http:// only for this machine)",
       "12:21 stacks[1].source.path is no folder in the repository -> a relative path without .., or .",
     ]);
   });

@@ -154,7 +154,7 @@ test.each([
 test("a folder has no forge", () => {
   const text = stackWith(WHOLE).replace("https://git.example/team/stack", "./manifests");
   expect(briefConfig(text)).toEqual([
-    `5:29 ${AT} has no repository at a forge: the source is a folder -> no such key, or an https:// URL in source.url`,
+    `5:29 ${AT} has no repository at a forge: the source is a folder -> no such key, or an HTTPS or SSH URL in source.url`,
   ]);
 });
 
