@@ -1,3 +1,4 @@
+import { findExclusion } from "../hooks/annotations.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -115,6 +116,10 @@ function below(source: ValueSource, index: number): ValueSource {
 }
 
 function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
+  const exclusion = findExclusion(value);
+  if (exclusion !== undefined) {
+    return { ...NOTHING, lints: [{ where: whereOf(source, []), what: exclusion }] };
+  }
   if (isLocal(value)) {
     const what = "the annotation config.kubernetes.io/local-config keeps this object out";
     return { ...NOTHING, lints: [{ where: whereOf(source, []), what }] };
