@@ -1,6 +1,7 @@
 import type { FightRules } from "../drift/fight.ts";
 import type { Association } from "../graph/association.ts";
 import type { Mode } from "../mode.ts";
+import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
 import type { VersionPath } from "../rollout/declared-version.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
@@ -61,6 +62,11 @@ export interface StackConfig {
   /** Earlier names: what belongs to them moves to this one. */
   readonly renamedFrom: readonly string[];
   readonly source: SourceConfig;
+  readonly helm: HelmSettings;
+  /** `undefined`: nothing is decrypted. */
+  readonly decryption: DecryptionSettings | undefined;
+  /** `source.allowHosts` and `source.credentials`. */
+  readonly remotes: RemoteSettings;
   /** For namespaced objects that name none. */
   readonly namespace: string;
   /** node-cron expression: look at least this often. */

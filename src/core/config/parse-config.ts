@@ -69,7 +69,8 @@ function normaliseHooks(written: WrittenConfig["agent"]["hooks"]): HooksConfig |
 }
 
 function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
-  const { source, reports, gates } = written;
+  const { reports, gates } = written;
+  const { allowHosts, credentials, ...source } = written.source;
   return {
     name: written.name,
     renamedFrom: written.renamedFrom,
@@ -80,6 +81,9 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       tokenEnv: source.tokenEnv,
       caFile: source.caFile,
     },
+    helm: { ...written.helm, releaseName: written.helm.releaseName ?? written.name },
+    decryption: written.decryption,
+    remotes: { allowHosts, credentials },
     namespace: written.namespace,
     schedule: written.schedule,
     mode: written.mode,

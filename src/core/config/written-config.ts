@@ -54,6 +54,23 @@ const agent = section({
   concurrency: wholeNumber({ min: 1, max: 256 }).default(16),
 });
 
+const credentials = section({
+  host: text(CHECK_TEXT.externalHost),
+  username: plain.optional(),
+  tokenFile: plain.optional(),
+  tokenEnv: plain.optional(),
+  caFile: plain.optional(),
+}).refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
+  message: "has both tokenFile and tokenEnv",
+  params: { expected: "only one of them" },
+});
+
+const helm = section({
+  releaseName: label.optional(),
+  valuesFiles: z.array(plain).default([]),
+  values: z.record(z.string(), z.json()).default({}),
+});
+
 const source = section({
   url: text(checkSourceUrl),
   branch: text(checkBranch).default("main"),
@@ -68,6 +85,8 @@ const source = section({
   sshKeyFile: plain.optional(),
   knownHostsFile: plain.optional(),
   verify: section({ keysFile: plain }).optional(),
+  allowHosts: z.array(text(CHECK_TEXT.externalHost)).default([]),
+  credentials: z.array(credentials).default([]),
 });
 
 const association = section({
@@ -189,6 +208,8 @@ const stack = section({
   renamedFrom: z.array(text(CHECK_TEXT.stackName)).default([]),
   source,
   namespace: label.default("default"),
+  helm: helm.prefault({}),
+  decryption: section({ ageKeyFile: plain.optional() }).optional(),
   serviceAccount: notYet(),
   allow: section({ namespaces: notYet([]), kinds: notYet([]) }).optional(),
   allowSkip: z.boolean().default(true),

@@ -111,6 +111,8 @@ describe("a config that is right", () => {
               mode: "enforce",
               modes: [],
               allowSkip: true,
+              helm: { releaseName: "shop", values: {}, valuesFiles: [] },
+              remotes: { allowHosts: [], credentials: [] },
               skipLabels: [],
               apply: { preflight: true },
               gates: { progressDeadlineMs: 600_000, unknownVersion: "hold" },
