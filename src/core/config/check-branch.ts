@@ -18,7 +18,7 @@ export function checkBranch(text: string): Checked<string> {
   if (isWellFormed) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no branch name",
+    what: "is not a valid branch name",
     expected: "a name such as main or team/main, without refs/heads/, of at most 200 characters",
   };
 }

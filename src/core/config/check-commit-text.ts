@@ -12,8 +12,8 @@ export function checkPersonName(text: string): Checked<string> {
   if (isName) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no name of a committer",
-    expected: `1 to ${LENGTH_MAX} characters without < and >, and no space or punctuation at its ends`,
+    what: "is not a valid committer name",
+    expected: `1 to ${LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
   };
 }
 
@@ -23,8 +23,8 @@ export function checkEmail(text: string): Checked<string> {
   if (isAddress && !CRUD.test(text)) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no e-mail address",
-    expected: "such as lockstep@example.org",
+    what: "is not a valid email address",
+    expected: "an address such as lockstep@example.org",
   };
 }
 
@@ -34,8 +34,9 @@ export function checkTrailer(text: string): Checked<string> {
   if (/^lockstep-/i.test(text)) {
     return {
       ok: false,
-      what: "is a trailer that means something to Lockstep",
-      expected: "another token: a merge of our own commit is to confirm nothing",
+      what: "is a trailer reserved by Lockstep",
+      expected:
+        "a different token, so that merging a Lockstep commit never counts as a confirmation",
     };
   }
   if (isLine && text.length <= LENGTH_MAX && text.trimEnd() === text) {
@@ -43,7 +44,7 @@ export function checkTrailer(text: string): Checked<string> {
   }
   return {
     ok: false,
-    what: "is no trailer",
+    what: "is not a valid Git trailer",
     expected: `one line "Token: value" of at most ${LENGTH_MAX} characters, such as "Skip-CI: true"`,
   };
 }

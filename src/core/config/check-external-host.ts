@@ -14,7 +14,7 @@ export function checkExternalHost(text: string): Checked<ExternalHost> {
   if (host === "" || Number(port ?? 1) > 65_535) {
     return {
       ok: false,
-      what: "is no host",
+      what: "is not a valid host",
       expected: "host or host:port, such as es.example:9200, 10.0.0.5 or [fd00::5]:9200",
     };
   }

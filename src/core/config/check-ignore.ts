@@ -27,8 +27,8 @@ export function checkNamePattern(text: string): Checked<string> {
   if (text.length <= 253 && /^[A-Za-z0-9.:*_-]+$/.test(text)) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no name of an object",
-    expected: "the name of an object, with * for any part of it",
+    what: "is not a valid object name",
+    expected: "an object name, with * as a wildcard",
   };
 }
 
@@ -39,7 +39,7 @@ export function checkTime(text: string): Checked<string> {
   if (time.safeParse(text).success) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no time",
-    expected: "a time with its zone, such as 2030-01-31T18:00:00Z",
+    what: "is not a valid timestamp",
+    expected: "a timestamp with a time zone, such as 2030-01-31T18:00:00Z",
   };
 }

@@ -45,7 +45,7 @@ function findFault(text: string): string | undefined {
   }
   if (text.startsWith("/")) {
     if (text.length < 3 || !text.endsWith("/")) {
-      return "begins as a regular expression but does not end as one";
+      return "is a regular expression without a closing slash";
     }
     return findRegexFault(text.slice(1, -1));
   }
@@ -55,28 +55,28 @@ function findFault(text: string): string | undefined {
 
 function findRegexFault(source: string): string | undefined {
   const tokens = tokensOf(source);
-  if (tokens === undefined) return "is no regular expression of the supported kind";
+  if (tokens === undefined) return "uses unsupported regular expression syntax";
   let reading: Reading = { groups: [false], before: "nothing" };
   for (const token of tokens) {
     const next = readToken(token, reading);
     if (typeof next === "string") return next;
     reading = next;
   }
-  return reading.groups.length === 1 ? undefined : "leaves a group open";
+  return reading.groups.length === 1 ? undefined : "has an unclosed group";
 }
 
 /** Where the reading stands after the token, or what is wrong with it. */
 function readToken(token: string, { groups, before }: Reading): Reading | string {
   if (token === ")") {
-    return groups.length === 1 ? "closes a group that it did not open" : closeGroup(groups);
+    return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
   }
   if (/^[*+?{]/.test(token)) {
-    if (before === "nothing") return "repeats nothing";
-    if (before === "repeating") return "repeats a group that repeats inside";
-    if (isBackwards(token)) return "repeats at least more often than at most";
+    if (before === "nothing") return "has a quantifier with nothing to repeat";
+    if (before === "repeating") return "has nested quantifiers";
+    if (isBackwards(token)) return "has a quantifier whose minimum exceeds its maximum";
     return { groups: [...groups.slice(0, -1), true], before: "nothing" };
   }
-  if (isClassBackwards(token)) return "has a range of characters that runs backwards";
+  if (isClassBackwards(token)) return "has a character range that is out of order";
   return {
     groups: token.startsWith("(") ? [...groups, false] : groups,
     before: /^[(|^$]/.test(token) ? "nothing" : "atom",

@@ -7,7 +7,7 @@ export function checkMemberPath(text: string): Checked<readonly string[]> {
   }
   return {
     ok: false,
-    what: "is no path of members",
-    expected: "names with dots between them, such as spec.template",
+    what: "is not a valid field path",
+    expected: "field names separated by dots, such as spec.template",
   };
 }

@@ -19,15 +19,15 @@ export function checkForgeApi(text: string): Checked<string> {
   if (text.includes("@")) {
     return {
       ok: false,
-      what: "holds credentials",
-      expected: "the URL without them, and tokenFile or tokenEnv beside it",
+      what: "contains credentials",
+      expected: "a URL without credentials; use tokenFile or tokenEnv instead",
     };
   }
   const [, scheme = "", host = "", port = ""] = API.exec(text) ?? [];
   if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
-    return complain("is no URL of an API");
+    return complain("is not a valid API URL");
   }
-  if (scheme.toLowerCase() === "http" && !isLoopback(host)) return complain("is not encrypted");
+  if (scheme.toLowerCase() === "http" && !isLoopback(host)) return complain("does not use HTTPS");
   return { ok: true, value: text.replace(/\/+$/, "") };
 }
 
@@ -38,8 +38,8 @@ export function checkForgeRepository(text: string): Checked<string> {
   if (isPath && !text.endsWith(".git")) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no repository of a forge",
-    expected: "its path there, without .git, such as team/stack",
+    what: "is not a valid repository path",
+    expected: "the path on the forge, without .git, such as team/stack",
   };
 }
 
@@ -48,8 +48,8 @@ export function checkForgeLabel(text: string): Checked<string> {
   if (/^[^\p{C},]{1,50}$/u.test(text) && text.trim() === text) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no label",
-    expected: "a name of 1 to 50 characters, without commas and without spaces at its ends",
+    what: "is not a valid label",
+    expected: "a name of 1 to 50 characters, without commas or leading or trailing spaces",
   };
 }
 
@@ -62,6 +62,6 @@ function complain(what: string): Checked<string> {
     ok: false,
     what,
     expected:
-      "such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for this machine)",
+      "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)",
   };
 }

@@ -24,20 +24,20 @@ const FIELDS: readonly Field[] = [
 ];
 
 const EXPECTED =
-  'five cron fields, or six with the seconds first: "*/1 * * * *"; a field holds *, numbers or names, ranges, */steps and lists of these';
+  'five cron fields, or six with the seconds first: "*/1 * * * *"; a field accepts *, numbers or names, ranges, */steps and lists of these';
 
 /** Checks a cron expression by its shape, narrower than node-cron: what passes here is a schedule there. */
 export function checkSchedule(text: string): Checked<string> {
   const written = text.trim().split(/\s+/);
   if (written.length !== 5 && written.length !== 6) {
-    return { ok: false, what: "is no cron expression", expected: EXPECTED };
+    return { ok: false, what: "is not a valid cron expression", expected: EXPECTED };
   }
   const fields = FIELDS.slice(FIELDS.length - written.length);
   const wrong = fields.find((field, index) => !isField(written[index] ?? "", field));
   if (wrong === undefined) return { ok: true, value: written.join(" ") };
   return {
     ok: false,
-    what: `has a wrong ${wrong.name} (${wrong.min} to ${wrong.max})`,
+    what: `has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`,
     expected: EXPECTED,
   };
 }

@@ -18,7 +18,7 @@ export function checkSkipLabel(text: string): Checked<string> {
   if (isKey && !TAKEN.test(text)) return { ok: true, value: text };
   return {
     ok: false,
-    what: isKey ? "is a key of ours or of ApplySet" : "is no key of a label",
-    expected: "the key of a label of your own, such as example.org/hands-off",
+    what: isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",
+    expected: "your own label key, such as example.org/hands-off",
   };
 }

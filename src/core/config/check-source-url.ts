@@ -7,7 +7,7 @@ const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 /** Checks where a repository is: an HTTPS or SSH URL, or a folder. A URL is never repeated in a problem: it may hold credentials. */
 export function checkSourceUrl(text: string): Checked<string> {
   if (text === "" || /[\p{C}\p{Zl}\p{Zp}]/u.test(text)) {
-    return complain("is empty or holds control characters");
+    return complain("is empty or contains control characters");
   }
   if (isSshUrl(text)) {
     if (parseSshAddress(text) !== undefined) return { ok: true, value: text };
@@ -28,8 +28,8 @@ function checkParts(text: string, found: RegExpExecArray): Checked<string> {
   if (authority.includes("@")) {
     return {
       ok: false,
-      what: "holds credentials",
-      expected: "the URL without them, and username with tokenFile or tokenEnv beside it",
+      what: "contains credentials",
+      expected: "a URL without credentials; use username with tokenFile or tokenEnv instead",
     };
   }
   switch (scheme.toLowerCase()) {
@@ -47,10 +47,10 @@ function checkHttp(url: {
   readonly rest: string;
   readonly isPlain: boolean;
 }): Checked<string> {
-  if (!HOST.test(url.authority)) return complain("names no host");
+  if (!HOST.test(url.authority)) return complain("has no valid host");
   if (/[?#]/.test(url.rest)) return complain("has a query or a fragment");
   const host = url.authority.replace(/:\d{1,5}$/, "");
-  if (url.isPlain && !isLoopback(host)) return complain("is not encrypted");
+  if (url.isPlain && !isLoopback(host)) return complain("does not use HTTPS");
   return { ok: true, value: url.text };
 }
 
@@ -59,6 +59,6 @@ function complain(what: string): Checked<string> {
     ok: false,
     what,
     expected:
-      "https://host/path, git@host:path, or a folder relative to this file (http:// only for this machine)",
+      "https://host/path, git@host:path, or a folder relative to this file (http:// only for localhost)",
   };
 }

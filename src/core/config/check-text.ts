@@ -35,7 +35,7 @@ export function checkDuration(range: {
   const expected = `a duration such as 30s, 10m or 1h30m, ${range.words}`;
   return (text) => {
     const ms = parseDuration(text);
-    if (ms === undefined) return { ok: false, what: "is no duration", expected };
+    if (ms === undefined) return { ok: false, what: "is not a valid duration", expected };
     if (ms < range.minMs || ms > range.maxMs) {
       return { ok: false, what: "is out of range", expected };
     }
@@ -50,7 +50,7 @@ function checkLabel(text: string, lengthMax: number): Checked<string> {
   }
   return {
     ok: false,
-    what: "is no name of the allowed form",
+    what: "is not a valid name",
     expected: `lower-case letters, digits and inner hyphens, at most ${lengthMax} characters`,
   };
 }
@@ -60,7 +60,7 @@ function checkPlain(text: string): Checked<string> {
   return {
     ok: false,
     what: "is empty, too long or unprintable",
-    expected: "a text of 1 to 1024 characters",
+    expected: "a string of 1 to 1024 characters",
   };
 }
 
@@ -74,8 +74,8 @@ function checkFolder(text: string): Checked<string> {
   }
   return {
     ok: false,
-    what: "is no folder in the repository",
-    expected: "a relative path without .., or .",
+    what: "is not a valid path inside the repository",
+    expected: "a relative path without .. segments, or . for the root",
   };
 }
 
@@ -85,7 +85,7 @@ function checkReportFolder(text: string): Checked<string> {
   return {
     ok: false,
     what: "is the root of the repository",
-    expected: "a folder of its own, because nothing under it is desired state",
+    expected: "a dedicated folder, because manifests under it are not synced",
   };
 }
 
@@ -94,7 +94,7 @@ function checkListen(text: string): Checked<Listen> {
   if (value !== undefined) return { ok: true, value };
   return {
     ok: false,
-    what: "is no address to listen on",
+    what: "is not a valid listen address",
     expected: "host:port, such as 127.0.0.1:8080 or [::1]:8080",
   };
 }
@@ -106,7 +106,7 @@ function checkLoopbackListen(text: string): Checked<Listen> {
   if (!checked.ok) return { ...checked, expected };
   return LOOPBACK_HOSTS.includes(checked.value.host)
     ? checked
-    : { ok: false, what: "is an address that other machines reach", expected };
+    : { ok: false, what: "is not a loopback address", expected };
 }
 
 function checkKind(text: string): Checked<string> {
@@ -115,7 +115,7 @@ function checkKind(text: string): Checked<string> {
   }
   return {
     ok: false,
-    what: "is no kind",
+    what: "is not a valid kind",
     expected: "Kind or Kind.group, such as Deployment.apps or ConfigMap",
   };
 }
@@ -126,8 +126,8 @@ function checkField(text: string): Checked<string> {
   }
   return {
     ok: false,
-    what: "is no path of a field",
-    expected: "names joined by dots, with [] after lists: spec.elasticsearchRefs[]",
+    what: "is not a valid field path",
+    expected: "field names separated by dots, with [] after lists: spec.elasticsearchRefs[]",
   };
 }
 
@@ -135,7 +135,7 @@ function checkGate(text: string): Checked<string> {
   if (parseGate(text) !== undefined) return { ok: true, value: text.trim() };
   return {
     ok: false,
-    what: "is no gate",
+    what: "is not a valid gate",
     expected: "exists, ready, rolled-out, lockstep, or a semver range such as >=3.13 <5",
   };
 }
@@ -144,8 +144,8 @@ function checkPathPattern(text: string): Checked<string> {
   if (/^\/[^\p{C}]*$/u.test(text) && text.length <= 1024) return { ok: true, value: text };
   return {
     ok: false,
-    what: "is no path",
-    expected: "a JSON pointer such as /spec/replicas, with * for any one step",
+    what: "is not a valid JSON pointer",
+    expected: "a JSON pointer such as /spec/replicas, with * for any one segment",
   };
 }
 

@@ -9,12 +9,12 @@ const SECRET_KEY =
   /^(?:.*(?:token|passwor[dt]|passwd|passphrase|secret|credentials?|private[-_]?key|api[-_]?key))$/i;
 
 const TYPE_WORDS: ReadonlyMap<string, string> = new Map([
-  ["string", "a text"],
-  ["number", "a whole number"],
+  ["string", "a string"],
+  ["number", "an integer"],
   ["boolean", "true or false"],
   ["array", "a list"],
-  ["object", "a mapping of keys"],
-  ["record", "a mapping of keys"],
+  ["object", "a mapping"],
+  ["record", "a mapping"],
 ]);
 
 /**
@@ -36,7 +36,7 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
   const where = yaml.valuePlace(path);
   const meant = issue.code === "invalid_value" ? findMeant(issue.values, path, yaml) : undefined;
   if (meant !== undefined) {
-    const what = `${name} is ${keyText(meant.written)}, which is none of the known values`;
+    const what = `${name} has the unsupported value ${keyText(meant.written)}`;
     return [{ where, what, expected: `did you mean "${meant.known}"?` }];
   }
   return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
@@ -68,17 +68,22 @@ function describeUnknownKey(
     const keys = found.known.includes("secretFile")
       ? "secretFile or secretEnv"
       : "tokenFile or tokenEnv";
-    return { where, what, expected: `no secret in the config: ${keys} names where it is` };
+    return {
+      where,
+      what,
+      expected: `${keys} instead: secrets do not belong in the configuration file`,
+    };
   }
   const suggestion = suggestKey(found.key, found.known);
   if (suggestion !== undefined) return { where, what, expected: `did you mean "${suggestion}"?` };
-  const expected = found.known.length === 0 ? "no such key" : `one of ${found.known.join(", ")}`;
+  const expected =
+    found.known.length === 0 ? "the key to be removed" : `one of ${found.known.join(", ")}`;
   return { where, what, expected };
 }
 
 function whatOf(issue: z.core.$ZodIssue): string {
   if (issue.code === "custom") return issue.message;
-  return issue.code === "invalid_type" ? "has the wrong type" : "is none of the known values";
+  return issue.code === "invalid_type" ? "has the wrong type" : "has an unsupported value";
 }
 
 function expectedOf(issue: z.core.$ZodIssue): string {

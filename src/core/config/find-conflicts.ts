@@ -49,8 +49,8 @@ function findSameNames(stacks: readonly Json[]): readonly Conflict[] {
       ? [
           {
             path: ["stacks", index, "name"],
-            what: `stacks[${index}].name is taken by stacks[${names.indexOf(name)}]`,
-            expected: "a name of its own",
+            what: `stacks[${index}].name is already used by stacks[${names.indexOf(name)}]`,
+            expected: "a unique name",
           },
         ]
       : [],
@@ -66,8 +66,9 @@ function findLedgerFaults(config: Json, stacks: readonly Json[]): readonly Confl
       .slice(0, 1)
       .map((other) => ({
         path: ["stacks", mine.index, "reports", "branch"],
-        what: `stacks[${mine.index}].reports.branch cannot stand beside the source branch of stacks[${other.index}] in the same repository`,
-        expected: "a branch of its own, neither equal to a source branch nor one above or below it",
+        what: `stacks[${mine.index}].reports.branch conflicts with the source branch of stacks[${other.index}] in the same repository`,
+        expected:
+          "a dedicated branch: the names must differ, and neither may be a path prefix of the other",
       })),
   );
 }
@@ -80,8 +81,8 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
   ) {
     found.push({
       path: ["stacks", index, "source", "tokenEnv"],
-      what: `stacks[${index}].source names both tokenFile and tokenEnv`,
-      expected: "one of them",
+      what: `stacks[${index}].source sets both tokenFile and tokenEnv`,
+      expected: "only one of them",
     });
   }
   const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? ".");
@@ -94,8 +95,8 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
   ) {
     found.push({
       path: ["stacks", index, "source", "path"],
-      what: `stacks[${index}].source.path lies under reports.path, where nothing is desired state`,
-      expected: "a folder outside of it",
+      what: `stacks[${index}].source.path is inside reports.path, where manifests are not synced`,
+      expected: "a folder outside reports.path",
     });
   }
   return found;
@@ -111,7 +112,7 @@ function findSamePorts(config: Json): readonly Conflict[] {
     {
       path: ["agent", key],
       what: "agent.page and agent.probes have the same port",
-      expected: "two ports",
+      expected: "different ports",
     },
   ];
 }
@@ -125,6 +126,6 @@ function findIdleClusterKeys(config: Json): readonly Conflict[] {
     .map((key) => ({
       path: ["cluster", key],
       what: `cluster.${key} has no effect with connect: ${connect}`,
-      expected: "no such key, or connect: kubeconfig",
+      expected: "the key to be removed, or connect: kubeconfig",
     }));
 }

@@ -17,7 +17,9 @@ function findEntryFaults(
 ): readonly EntryFault[] {
   const isSaid = ["ready", "failed", "version"].some((key) => valueAt(entry, key) !== undefined);
   if (!isSaid) {
-    return [{ path, what: `${name} says nothing`, expected: "ready, failed or version" }];
+    return [
+      { path, what: `${name} defines no health check`, expected: "ready, failed or version" },
+    ];
   }
   const hasVersion = valueAt(entry, "version") !== undefined;
   const isIdle = hasVersion && workloadFamilyOfKind(kind) !== undefined;
@@ -25,8 +27,8 @@ function findEntryFaults(
   return [
     {
       path: [...path, "version"],
-      what: `${name}.version has no effect: the version of this kind is that of its pod template`,
-      expected: "no such key",
+      what: `${name}.version has no effect: the version of this kind comes from its pod template`,
+      expected: "the key to be removed",
     },
   ];
 }

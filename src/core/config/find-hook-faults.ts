@@ -21,8 +21,8 @@ function findSecretFaults(hooks: Json): readonly HookFault[] {
     return [
       {
         path: ["agent", "hooks", "secretEnv"],
-        what: "agent.hooks names both secretFile and secretEnv",
-        expected: "one of them",
+        what: "agent.hooks sets both secretFile and secretEnv",
+        expected: "only one of them",
       },
     ];
   }
@@ -30,8 +30,8 @@ function findSecretFaults(hooks: Json): readonly HookFault[] {
   return [
     {
       path: ["agent", "hooks"],
-      what: "agent.hooks names no secret",
-      expected: "secretFile or secretEnv: a hook that nobody signed is not heard",
+      what: "agent.hooks has no secret",
+      expected: "secretFile or secretEnv: unsigned webhooks are rejected",
     },
   ];
 }
@@ -51,6 +51,6 @@ function findPortFaults(config: Json, hooks: Json): readonly HookFault[] {
     .map(({ key }) => ({
       path: ["agent", "hooks", ...(isWritten ? ["listen"] : [])],
       what: `agent.hooks.listen and ${key} have the same port`,
-      expected: "two ports",
+      expected: "different ports",
     }));
 }

@@ -62,7 +62,7 @@ export function findKindFaults(
 function sameKind({ path, name }: EntryPlace, earlier: string): EntryFault {
   return {
     path: [...path, "kind"],
-    what: `${name}.kind is taken by ${earlier}`,
+    what: `${name}.kind is already used by ${earlier}`,
     expected: "one entry for each kind",
   };
 }
@@ -72,7 +72,7 @@ function findGroupFaults(kind: string, { path, name }: EntryPlace): readonly Ent
   return [
     {
       path: [...path, "kind"],
-      what: `${name}.kind names no group and is no kind of the core group`,
+      what: `${name}.kind has no API group and is not a core kind`,
       expected: "Kind.group, such as Deployment.apps",
     },
   ];

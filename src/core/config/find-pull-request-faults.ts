@@ -33,8 +33,8 @@ function findSourceFaults(stack: Json, index: number): readonly PullRequestFault
   return [
     {
       path: pathOf(index),
-      what: `${nameOf(index)} has no repository at a forge: the source is a folder`,
-      expected: "no such key, or an HTTPS or SSH URL in source.url",
+      what: `${nameOf(index)} requires a repository on a forge, but the source is a local folder`,
+      expected: "the key to be removed, or an HTTPS or SSH URL in source.url",
     },
   ];
 }
@@ -46,8 +46,8 @@ function findTokenFaults(section: Json, index: number): readonly PullRequestFaul
     return [
       {
         path: [...pathOf(index), "tokenEnv"],
-        what: `${nameOf(index)} names both tokenFile and tokenEnv`,
-        expected: "one of them",
+        what: `${nameOf(index)} sets both tokenFile and tokenEnv`,
+        expected: "only one of them",
       },
     ];
   }
@@ -55,8 +55,8 @@ function findTokenFaults(section: Json, index: number): readonly PullRequestFaul
   return [
     {
       path: pathOf(index),
-      what: `${nameOf(index)} names no token`,
-      expected: "tokenFile or tokenEnv: no forge opens a pull request without one",
+      what: `${nameOf(index)} has no token`,
+      expected: "tokenFile or tokenEnv: opening a pull request requires a token",
     },
   ];
 }
@@ -68,8 +68,8 @@ function findRepositoryFaults(section: Json, index: number): readonly PullReques
   return [
     {
       path: [...pathOf(index), "repository"],
-      what: `${nameOf(index)}.repository has more than two parts`,
-      expected: "owner/name; only GitLab has groups inside of groups",
+      what: `${nameOf(index)}.repository has more than two path segments`,
+      expected: "owner/name; only GitLab supports subgroups",
     },
   ];
 }
@@ -89,8 +89,8 @@ function findBranchFaults(
     .slice(0, 1)
     .map(({ of }) => ({
       path: pathOf(mine.index),
-      what: `${nameOf(mine.index)} uses a branch named as the stack and -adopt, which cannot stand beside ${of} in the same repository`,
-      expected: "another branch or another stack's name there",
+      what: `${nameOf(mine.index)} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
+      expected: "a different branch or stack name",
     }));
 }
 

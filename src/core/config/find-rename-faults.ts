@@ -23,7 +23,13 @@ export function findRenameFaults(stacks: readonly Json[]): readonly RenameFault[
         return [];
       }
       const path = ["stacks", index, "renamedFrom", place];
-      return [{ path, what: `${own} is taken by ${other}`, expected: "a name of the past" }];
+      return [
+        {
+          path,
+          what: `${own} is already used by ${other}`,
+          expected: "a former stack name that is not used elsewhere",
+        },
+      ];
     }),
   );
 }

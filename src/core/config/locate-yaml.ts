@@ -36,7 +36,7 @@ interface Walk {
 }
 
 const FAULTS: ReadonlyMap<string, { readonly what: string; readonly expected: string }> = new Map([
-  ["DUPLICATE_KEY", { what: "the key is there twice", expected: "each key once" }],
+  ["DUPLICATE_KEY", { what: "duplicate key", expected: "unique keys" }],
   ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
   [
     "MULTIPLE_DOCS",
@@ -44,7 +44,7 @@ const FAULTS: ReadonlyMap<string, { readonly what: string; readonly expected: st
   ],
   [
     "TAG_RESOLVE_FAILED",
-    { what: "the value has a tag", expected: "a plain value, in quotes if it begins with !" },
+    { what: "the value has a YAML tag", expected: "a plain value, in quotes if it begins with !" },
   ],
 ]);
 
@@ -77,7 +77,9 @@ export function locateYaml(text: string, file: string): Parsed<LocatedYaml> {
   if (!isJsonObject(json)) {
     return {
       ok: false,
-      problems: [{ where: walk.at(0), what: "the file holds no keys", expected: "a YAML mapping" }],
+      problems: [
+        { where: walk.at(0), what: "the file contains no keys", expected: "a YAML mapping" },
+      ],
     };
   }
   return { ok: true, value: located(json, walk) };
@@ -90,7 +92,7 @@ function checkWhole(text: string, file: string): Problem | undefined {
   if (isNestedTooDeep(text, DEPTH_MAX)) {
     return {
       where: `${file}:1:1`,
-      what: "the file nests too deep",
+      what: "the file is nested too deeply",
       expected: `at most ${DEPTH_MAX} levels`,
     };
   }
@@ -146,7 +148,11 @@ function readScalar(value: unknown, offset: number, walk: Walk): Json {
   if (value === null || typeof value === "string" || typeof value === "boolean") return value;
   if (typeof value === "number" && Number.isFinite(value)) return value;
   return refuse(
-    { offset, what: "the value is of no JSON type", expected: "text, a number, true or false" },
+    {
+      offset,
+      what: "the value has an unsupported type",
+      expected: "a string, a number, true or false",
+    },
     walk,
   );
 }
@@ -155,7 +161,10 @@ function readPair(pair: Pair, spot: Spot, walk: Walk): readonly [string, Json] {
   const offset = offsetOf(pair.key) ?? spot.key;
   const name = isScalar(pair.key) ? pair.key.value : undefined;
   if (typeof name !== "string") {
-    refuse({ offset, what: "the key is no text", expected: "a word, in quotes if need be" }, walk);
+    refuse(
+      { offset, what: "the key is not a string", expected: "a string, quoted if necessary" },
+      walk,
+    );
     return ["", null];
   }
   return [name, readNode(pair.value, { path: [...spot.path, name], key: offset }, walk)];
@@ -172,9 +181,9 @@ function refuse(
 /** The library's own messages quote the text, so they are not used. */
 function describeFault(fault: YAMLError, walk: Walk): Problem {
   const words = FAULTS.get(fault.code) ?? {
-    what: "the text is no YAML from here on",
+    what: "invalid YAML syntax",
     expected:
-      "even indentation, closed quotes and brackets, and quotes around values with special characters",
+      "consistent indentation, closed quotes and brackets, and quotes around values with special characters",
   };
   return { where: walk.at(fault.pos[0]), ...words };
 }

@@ -5,6 +5,6 @@ export function refuseConfigFile(path: string, what: string): Problem {
   return {
     where: path,
     what,
-    expected: "a configuration file; name another one with --config",
+    expected: "a configuration file; set its path with --config",
   };
 }

@@ -42,7 +42,7 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
     .number()
     .refine((value) => Number.isInteger(value) && value >= range.min && value <= range.max, {
       message: "is out of range",
-      params: { expected: `a whole number from ${range.min} to ${range.max}` },
+      params: { expected: `an integer from ${range.min} to ${range.max}` },
     });
 }
 
@@ -58,8 +58,8 @@ export function notYet(fallback?: Json): z.ZodOptional<z.ZodUnknown> {
       params: {
         expected:
           fallback === undefined
-            ? "no such key"
-            : `no such key, or its default ${JSON.stringify(fallback)}`,
+            ? "the key to be removed"
+            : `the key to be removed, or its default ${JSON.stringify(fallback)}`,
       },
     })
     .optional();

@@ -46,8 +46,8 @@ function describeValue(value: Json | undefined, isOfStatus: boolean): string {
   if (value === undefined) return "missing";
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   if (typeof value === "string") {
-    if (!isOfStatus) return "a text";
+    if (!isOfStatus) return "a string";
     return JSON.stringify(value.length > TEXT_MAX ? `${value.slice(0, TEXT_MAX)}…` : value);
   }
-  return isJsonList(value) ? `a list of ${value.length}` : "an object";
+  return isJsonList(value) ? `a list of length ${value.length}` : "an object";
 }

@@ -38,12 +38,12 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
   }
   const split = splitExpression(text);
   if ("strangeAt" in split) {
-    return { ok: false, what: `cannot be read from character ${split.strangeAt + 1} on` };
+    return { ok: false, what: `has invalid syntax at character ${split.strangeAt + 1}` };
   }
   const cursor = openCursor(text, split.tokens);
   const value = read(cursor);
-  if (isSign(peek(cursor), "=")) fail(cursor, "has = where == compares");
-  if (peek(cursor) !== undefined) fail(cursor, "does not go on in a known way");
+  if (isSign(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
+  if (peek(cursor) !== undefined) fail(cursor, "has an unexpected token");
   return cursor.fault === undefined ? { ok: true, value } : { ok: false, what: cursor.fault };
 }
 
@@ -70,11 +70,11 @@ function readSeries(
 }
 
 function readOne(cursor: Cursor, depth: number): Expression {
-  if (depth > DEPTH_MAX) return fail(cursor, "nests too deep", NEVER);
+  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", NEVER);
   if (takeSign(cursor, "!")) return { kind: "not", inner: readOne(cursor, depth + 1) };
   if (takeSign(cursor, "(")) {
     const inner = readEither(cursor, depth + 1);
-    return takeSign(cursor, ")") ? inner : fail(cursor, "lacks a closing bracket", NEVER);
+    return takeSign(cursor, ")") ? inner : fail(cursor, "is missing a closing parenthesis", NEVER);
   }
   return isCall(cursor) ? readExists(cursor) : readComparison(cursor);
 }
@@ -93,7 +93,7 @@ function readExists(cursor: Cursor): Expression {
   const path = readPath(cursor);
   return takeSign(cursor, ")")
     ? { kind: "exists", path }
-    : fail(cursor, "lacks a closing bracket", NEVER);
+    : fail(cursor, "is missing a closing parenthesis", NEVER);
 }
 
 function readComparison(cursor: Cursor): Expression {
@@ -130,7 +130,7 @@ function readOperand(cursor: Cursor): Operand {
         : { kind: "path", path: readPath(cursor) };
     case "sign":
     case undefined:
-      return fail(cursor, "has no value", { kind: "literal", value: false });
+      return fail(cursor, "is missing a value", { kind: "literal", value: false });
   }
 }
 

@@ -19,14 +19,14 @@ export function readPath(cursor: Cursor): FieldPath {
 
 function readName(cursor: Cursor): FieldStep {
   const token = peek(cursor);
-  if (token?.kind !== "name") return fail(cursor, "has no name of a field", NO_STEP);
+  if (token?.kind !== "name") return fail(cursor, "is missing a field name", NO_STEP);
   take(cursor);
   return { kind: "key", key: token.text };
 }
 
 function readBracket(cursor: Cursor): FieldStep {
   const step = readInner(cursor);
-  return takeSign(cursor, "]") ? step : fail(cursor, "lacks a closing square bracket", step);
+  return takeSign(cursor, "]") ? step : fail(cursor, "is missing a closing square bracket", step);
 }
 
 function readInner(cursor: Cursor): FieldStep {
@@ -45,10 +45,10 @@ function readInner(cursor: Cursor): FieldStep {
 function readItem(cursor: Cursor): FieldStep {
   const [name, equals, value] = cursor.tokens.slice(cursor.at, cursor.at + 3);
   if (name?.kind !== "name" || equals?.text !== "=" || value === undefined) {
-    return fail(cursor, "has no number, name in quotes or name=value", NO_STEP);
+    return fail(cursor, "is missing an index, a quoted name or name=value", NO_STEP);
   }
   cursor.at += 2;
-  if (value.kind === "sign") return fail(cursor, "has no value", NO_STEP);
+  if (value.kind === "sign") return fail(cursor, "is missing a value", NO_STEP);
   take(cursor);
   return { kind: "item", key: name.text, value: value.text };
 }

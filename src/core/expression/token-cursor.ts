@@ -37,7 +37,7 @@ export function fail(cursor: Cursor, what: string): void;
 export function fail<Value>(cursor: Cursor, what: string, value: Value): Value;
 export function fail<Value>(cursor: Cursor, what: string, value?: Value): Value | undefined {
   const token = peek(cursor);
-  const place = token === undefined ? "at its end" : `at character ${token.from + 1}`;
+  const place = token === undefined ? "at the end" : `at character ${token.from + 1}`;
   cursor.fault ??= `${what} ${place}`;
   cursor.at = cursor.tokens.length;
   return value;

@@ -8,19 +8,19 @@ describe("F9: an allow rule that cannot be read is a problem with its place", ()
   test.each([
     [
       "{ manager: '/(/' }",
-      `5:37 stacks[0].ownership.allow[0].manager leaves a group open -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has an unclosed group -> ${KINDS}`,
     ],
     [
       "{ manager: '/a**/' }",
-      `5:37 stacks[0].ownership.allow[0].manager repeats nothing -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has a quantifier with nothing to repeat -> ${KINDS}`,
     ],
     [
       "{ manager: '/(a+)+/' }",
-      `5:37 stacks[0].ownership.allow[0].manager repeats a group that repeats inside -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has nested quantifiers -> ${KINDS}`,
     ],
     [
       "{ manager: '/open' }",
-      `5:37 stacks[0].ownership.allow[0].manager begins as a regular expression but does not end as one -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager is a regular expression without a closing slash -> ${KINDS}`,
     ],
     [
       "{ manager: 'a*b' }",
@@ -28,12 +28,12 @@ describe("F9: an allow rule that cannot be read is a problem with its place", ()
     ],
     [
       "{ manager: a, operation: Patch }",
-      "5:51 stacks[0].ownership.allow[0].operation is none of the known values -> Apply, Update",
+      "5:51 stacks[0].ownership.allow[0].operation has an unsupported value -> Apply, Update",
     ],
     ["{ operation: Apply }", `5:26 stacks[0].ownership.allow[0].manager is missing -> ${KINDS}`],
     [
       "{ manager: a, paths: [spec.replicas] }",
-      "5:48 stacks[0].ownership.allow[0].paths[0] is no path -> a JSON pointer such as /spec/replicas, with * for any one step",
+      "5:48 stacks[0].ownership.allow[0].paths[0] is not a valid JSON pointer -> a JSON pointer such as /spec/replicas, with * for any one segment",
     ],
   ])("%s", (rule, problem) => {
     expect(briefConfig(stackWith(`ownership: { allow: [${rule}] }`))).toEqual([problem]);

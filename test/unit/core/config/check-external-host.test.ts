@@ -35,6 +35,6 @@ describe("O12: entries of external.allow", () => {
     "[5]",
     " es.example",
   ])("%s is none", (text) => {
-    expect(checkExternalHost(text)).toMatchObject({ ok: false, what: "is no host" });
+    expect(checkExternalHost(text)).toMatchObject({ ok: false, what: "is not a valid host" });
   });
 });

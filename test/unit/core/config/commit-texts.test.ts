@@ -29,8 +29,8 @@ test("who commits, what is added and what signs", () => {
 });
 
 const NAME =
-  "is no name of a committer -> 1 to 256 characters without < and >, and no space or punctuation at its ends";
-const EMAIL = "is no e-mail address -> such as lockstep@example.org";
+  "is not a valid committer name -> 1 to 256 characters without < and >, and no leading or trailing space or punctuation";
+const EMAIL = "is not a valid email address -> an address such as lockstep@example.org";
 
 test.each([
   ["''", "a@b.example", `name ${NAME}`],
@@ -58,12 +58,12 @@ test.each([
 
 test("an author without an e-mail is no author", () => {
   expect(briefConfig(stackWith("reports: { author: { name: a } }"))).toEqual([
-    "5:16 stacks[0].reports.author.email is missing -> such as lockstep@example.org",
+    "5:16 stacks[0].reports.author.email is missing -> an address such as lockstep@example.org",
   ]);
 });
 
 const TRAILER =
-  'is no trailer -> one line "Token: value" of at most 256 characters, such as "Skip-CI: true"';
+  'is not a valid Git trailer -> one line "Token: value" of at most 256 characters, such as "Skip-CI: true"';
 
 test.each([
   ["Skip-CI", TRAILER],
@@ -78,11 +78,11 @@ test.each([
   [`A: ${"b".repeat(256)}`, TRAILER],
   [
     "Lockstep-Confirm-Prune: shop",
-    "is a trailer that means something to Lockstep -> another token: a merge of our own commit is to confirm nothing",
+    "is a trailer reserved by Lockstep -> a different token, so that merging a Lockstep commit never counts as a confirmation",
   ],
   [
     "lockstep-x: y",
-    "is a trailer that means something to Lockstep -> another token: a merge of our own commit is to confirm nothing",
+    "is a trailer reserved by Lockstep -> a different token, so that merging a Lockstep commit never counts as a confirmation",
   ],
 ])("trailer %j is refused", (trailer, problem) => {
   expect(

@@ -8,7 +8,7 @@ import {
 
 describe("G2: a source branch as ledger is a problem", () => {
   const AT =
-    "stacks[0].reports.branch cannot stand beside the source branch of stacks[0] in the same repository -> a branch of its own, neither equal to a source branch nor one above or below it";
+    "stacks[0].reports.branch conflicts with the source branch of stacks[0] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other";
 
   test.each([
     ["the same branch", "reports: { branch: main }", `5:24 ${AT}`],
@@ -25,7 +25,7 @@ stacks:
   - { name: b, source: { url: https://git.example/x/, branch: lockstep/demo/a } }
 `;
     expect(briefConfig(text)).toEqual([
-      "3:5 stacks[0].reports.branch cannot stand beside the source branch of stacks[1] in the same repository -> a branch of its own, neither equal to a source branch nor one above or below it",
+      "3:5 stacks[0].reports.branch conflicts with the source branch of stacks[1] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other",
     ]);
   });
 });
@@ -34,15 +34,15 @@ describe("G5: secrets in the config are problems and are never repeated", () => 
   test.each([
     [
       "token: hunter2secret",
-      '4:53 unknown key "token" in stacks[0].source -> no secret in the config: tokenFile or tokenEnv names where it is',
+      '4:53 unknown key "token" in stacks[0].source -> tokenFile or tokenEnv instead: secrets do not belong in the configuration file',
     ],
     [
       "password: hunter2secret",
-      '4:53 unknown key "password" in stacks[0].source -> no secret in the config: tokenFile or tokenEnv names where it is',
+      '4:53 unknown key "password" in stacks[0].source -> tokenFile or tokenEnv instead: secrets do not belong in the configuration file',
     ],
     [
       "branch: 'hunter2secret  '",
-      "4:61 stacks[0].source.branch is no branch name -> a name such as main or team/main, without refs/heads/, of at most 200 characters",
+      "4:61 stacks[0].source.branch is not a valid branch name -> a name such as main or team/main, without refs/heads/, of at most 200 characters",
     ],
   ])("%s", (key, problem) => {
     const text = MINIMAL_CONFIG.replace("team/stack }", `team/stack , ${key} }`);
@@ -51,14 +51,14 @@ describe("G5: secrets in the config are problems and are never repeated", () => 
   });
 
   test.each([
-    ["https://bot:hunter2secret@git.example/a", "holds credentials"],
-    ["https://hunter2secret@git.example/a", "holds credentials"],
+    ["https://bot:hunter2secret@git.example/a", "contains credentials"],
+    ["https://hunter2secret@git.example/a", "contains credentials"],
     ["https://git.example/a?token=hunter2secret", "has a query or a fragment"],
-    ["http://git.example/hunter2secret", "is not encrypted"],
+    ["http://git.example/hunter2secret", "does not use HTTPS"],
     ["git:hunter2secret@git.example/a", "is not a valid SSH URL"],
     ["ssh://git:hunter2secret@git.example/a", "is not a valid SSH URL"],
     ["ftp://git.example/hunter2secret", "has an unknown scheme"],
-    ["https:///hunter2secret", "names no host"],
+    ["https:///hunter2secret", "has no valid host"],
   ])("%s", (url, what) => {
     const text = MINIMAL_CONFIG.replace("https://git.example/team/stack", `"${url}"`);
     const parsed = readConfig(text);

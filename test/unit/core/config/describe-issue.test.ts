@@ -5,17 +5,17 @@ import { locateYaml } from "../../../../src/core/config/locate-yaml.ts";
 
 /** Schemas that a later key of the configuration may bring, without words of their own. */
 test.each([
-  { schema: z.object({ a: z.string() }), text: "a: 1", says: "a has the wrong type -> a text" },
-  { schema: z.object({ a: z.string() }), text: "b: 1", says: "a is missing -> a text" },
+  { schema: z.object({ a: z.string() }), text: "a: 1", says: "a has the wrong type -> a string" },
+  { schema: z.object({ a: z.string() }), text: "b: 1", says: "a is missing -> a string" },
   {
     schema: z.object({ a: z.strictObject({}) }),
     text: "a: { b: 1 }",
-    says: 'unknown key "b" in a -> no such key',
+    says: 'unknown key "b" in a -> the key to be removed',
   },
   {
     schema: z.object({ a: z.record(z.string(), z.string()) }),
     text: "a: 1",
-    says: "a has the wrong type -> a mapping of keys",
+    says: "a has the wrong type -> a mapping",
   },
   {
     schema: z.object({ a: z.bigint() }),
@@ -25,7 +25,7 @@ test.each([
   {
     schema: z.object({ a: z.string().min(3) }),
     text: "a: x",
-    says: "a is none of the known values -> another value",
+    says: "a has an unsupported value -> another value",
   },
 ])("no message of the schema library reaches a person: $says", ({ schema, text, says }) => {
   const yaml = locateYaml(text, "a.yaml");

@@ -34,16 +34,16 @@ test("what is said of restarts", () => {
 });
 
 test.each([
-  ["watch: some", "secrets.watch is none of the known values -> labelled, all, off"],
-  ["window: soon", "secrets.window is no duration"],
+  ["watch: some", "secrets.watch has an unsupported value -> labelled, all, off"],
+  ["window: soon", "secrets.window is not a valid duration"],
   ["rollAtOnce: 0", "secrets.rollAtOnce"],
   ["budget: 0", "secrets.budget"],
-  ["duringRollout: hold", "secrets.duringRollout is none of the known values -> restart, wait"],
+  ["duringRollout: hold", "secrets.duringRollout has an unsupported value -> restart, wait"],
   [
     "templates: [{ kind: Boat.sea.example, path: spec.a }, { kind: Boat.sea.example, path: spec.b }]",
-    "stacks[0].secrets.templates[1].kind is taken by secrets.templates[0] -> one entry for each kind",
+    "stacks[0].secrets.templates[1].kind is already used by secrets.templates[0] -> one entry for each kind",
   ],
-  ["templates: [{ kind: Boat.sea.example, path: 'spec..x' }]", "is no path of members"],
+  ["templates: [{ kind: Boat.sea.example, path: 'spec..x' }]", "is not a valid field path"],
 ])("%s is a problem", (written, expected) => {
   expect(briefConfig(stackWith(`secrets: { ${written} }`)).join("\n")).toContain(expected);
 });

@@ -36,45 +36,45 @@ test.each([
   [
     "no secret at all",
     "{ listen: 0.0.0.0:8082 }",
-    "2:17 agent.hooks names no secret -> secretFile or secretEnv: a hook that nobody signed is not heard",
+    "2:17 agent.hooks has no secret -> secretFile or secretEnv: unsigned webhooks are rejected",
   ],
   [
     "an empty section",
     "{}",
-    "2:17 agent.hooks names no secret -> secretFile or secretEnv: a hook that nobody signed is not heard",
+    "2:17 agent.hooks has no secret -> secretFile or secretEnv: unsigned webhooks are rejected",
   ],
   [
     "two secrets",
     "{ secretFile: a, secretEnv: B }",
-    "2:45 agent.hooks names both secretFile and secretEnv -> one of them",
+    "2:45 agent.hooks sets both secretFile and secretEnv -> only one of them",
   ],
   [
     "a secret in the file, which is not repeated",
     "{ secretFile: a, secret: hunter2 }",
-    '2:34 unknown key "secret" in agent.hooks -> no secret in the config: secretFile or secretEnv names where it is',
+    '2:34 unknown key "secret" in agent.hooks -> secretFile or secretEnv instead: secrets do not belong in the configuration file',
   ],
   [
     "the page's port",
     "{ secretFile: a, listen: 0.0.0.0:8080 }",
-    "2:42 agent.hooks.listen and agent.page have the same port -> two ports",
+    "2:42 agent.hooks.listen and agent.page have the same port -> different ports",
   ],
   [
     "the probes' port",
     "{ secretFile: a, listen: 0.0.0.0:8081 }",
-    "2:42 agent.hooks.listen and agent.probes have the same port -> two ports",
+    "2:42 agent.hooks.listen and agent.probes have the same port -> different ports",
   ],
   [
     "no address",
     "{ secretFile: a, listen: 8082 }",
     "2:42 agent.hooks.listen has the wrong type -> host:port, such as 127.0.0.1:8080 or [::1]:8080",
   ],
-  ["no mapping", "yes please", "2:17 agent.hooks has the wrong type -> a mapping of keys"],
+  ["no mapping", "yes please", "2:17 agent.hooks has the wrong type -> a mapping"],
 ])("wrong: %s", (_, hooks, problem) => {
   expect(briefConfig(withHooks(hooks))).toEqual([problem]);
 });
 
 test("the page at the port that hooks have by default", () => {
   expect(briefConfig(withHooks("{ secretFile: a }", ", page: 127.0.0.1:8082"))).toEqual([
-    "2:17 agent.hooks.listen and agent.page have the same port -> two ports",
+    "2:17 agent.hooks.listen and agent.page have the same port -> different ports",
   ]);
 });

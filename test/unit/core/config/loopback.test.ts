@@ -51,7 +51,7 @@ test("the configuration takes for the embedded cluster exactly the hosts that it
     certificate: makeCertificate(Date.parse("2026-01-01T00:00:00Z")),
     onDefect: () => undefined,
   });
-  await expect(started).rejects.toThrow(`${host} is none of ${LOOPBACK_HOSTS.join(", ")};`);
+  await expect(started).rejects.toThrow(`${host} is not one of ${LOOPBACK_HOSTS.join(", ")};`);
 });
 
 function hostPort(host: string): string {

@@ -230,12 +230,15 @@ describe("a config that is right", () => {
 
 describe("a text that is no config", () => {
   test.each([
-    ["", "1:1 the file holds no keys -> a YAML mapping"],
-    ["- a", "1:1 the file holds no keys -> a YAML mapping"],
-    ["a: 1\na: 2", "2:1 the key is there twice -> each key once"],
+    ["", "1:1 the file contains no keys -> a YAML mapping"],
+    ["- a", "1:1 the file contains no keys -> a YAML mapping"],
+    ["a: 1\na: 2", "2:1 duplicate key -> unique keys"],
     ["a:\n\tb: 1", "2:1 the line is indented with a tab -> spaces"],
     ["a: 1\n---\nb: 1", "2:1 a second document begins here -> one document in the file"],
-    ["a: !secret x", "1:4 the value has a tag -> a plain value, in quotes if it begins with !"],
+    [
+      "a: !secret x",
+      "1:4 the value has a YAML tag -> a plain value, in quotes if it begins with !",
+    ],
     [
       "a: */5 * * * *",
       "1:4 the value begins with *, which YAML reads as an alias -> quotes around it, or the value written out",
@@ -244,13 +247,13 @@ describe("a text that is no config", () => {
       "a: &x 1\nb: *x",
       "2:4 the value begins with *, which YAML reads as an alias -> quotes around it, or the value written out",
     ],
-    ["? [a]\n: 1", "1:3 the key is no text -> a word, in quotes if need be"],
-    ["a: .inf", "1:4 the value is of no JSON type -> text, a number, true or false"],
+    ["? [a]\n: 1", "1:3 the key is not a string -> a string, quoted if necessary"],
+    ["a: .inf", "1:4 the value has an unsupported type -> a string, a number, true or false"],
     [
       "a: 'b",
-      "1:6 the text is no YAML from here on -> even indentation, closed quotes and brackets, and quotes around values with special characters",
+      "1:6 invalid YAML syntax -> consistent indentation, closed quotes and brackets, and quotes around values with special characters",
     ],
-    ["[".repeat(5000), "1:1 the file nests too deep -> at most 64 levels"],
+    ["[".repeat(5000), "1:1 the file is nested too deeply -> at most 64 levels"],
     ["a: b\n".repeat(300_000), "1:1 the file is too large -> at most 1 MiB"],
   ])("%#", (text, problem) => {
     expect(briefConfig(text)).toEqual([problem]);

@@ -71,24 +71,24 @@ test.each([
 });
 
 const API_FORM =
-  "such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for this machine)";
+  "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)";
 const AT = "stacks[0].reports.pullRequest";
 const NO_REPOSITORY =
-  "is no repository of a forge -> its path there, without .git, such as team/stack";
+  "is not a valid repository path -> the path on the forge, without .git, such as team/stack";
 
 test.each([
-  ["http://git.example/api/v1", `${AT}.api is not encrypted -> ${API_FORM}`],
-  ["git.example/api/v1", `${AT}.api is no URL of an API -> ${API_FORM}`],
+  ["http://git.example/api/v1", `${AT}.api does not use HTTPS -> ${API_FORM}`],
+  ["git.example/api/v1", `${AT}.api is not a valid API URL -> ${API_FORM}`],
   [
     "https://git.example/api/v1?token=hunter2secret",
-    `${AT}.api is no URL of an API -> ${API_FORM}`,
+    `${AT}.api is not a valid API URL -> ${API_FORM}`,
   ],
-  ["https://git.example:77777/hunter2secret", `${AT}.api is no URL of an API -> ${API_FORM}`],
-  ["https://1.2.3.4.5/hunter2secret", `${AT}.api is no URL of an API -> ${API_FORM}`],
-  ["'https://git.example/hunter2secret x'", `${AT}.api is no URL of an API -> ${API_FORM}`],
+  ["https://git.example:77777/hunter2secret", `${AT}.api is not a valid API URL -> ${API_FORM}`],
+  ["https://1.2.3.4.5/hunter2secret", `${AT}.api is not a valid API URL -> ${API_FORM}`],
+  ["'https://git.example/hunter2secret x'", `${AT}.api is not a valid API URL -> ${API_FORM}`],
   [
     "https://bot:hunter2secret@git.example/api/v1",
-    `${AT}.api holds credentials -> the URL without them, and tokenFile or tokenEnv beside it`,
+    `${AT}.api contains credentials -> a URL without credentials; use tokenFile or tokenEnv instead`,
   ],
 ])("wrong API: %s", (url, problem) => {
   const text = whole("https://git.example/api/v1", url);
@@ -115,32 +115,32 @@ test.each([
   [
     "team/stack",
     "team/group/stack",
-    `5:90 ${AT}.repository has more than two parts -> owner/name; only GitLab has groups inside of groups`,
+    `5:90 ${AT}.repository has more than two path segments -> owner/name; only GitLab supports subgroups`,
   ],
   [
     ", tokenFile: token",
     "",
-    `5:29 ${AT} names no token -> tokenFile or tokenEnv: no forge opens a pull request without one`,
+    `5:29 ${AT} has no token -> tokenFile or tokenEnv: opening a pull request requires a token`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, tokenEnv: TOKEN",
-    `5:130 ${AT} names both tokenFile and tokenEnv -> one of them`,
+    `5:130 ${AT} sets both tokenFile and tokenEnv -> only one of them`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, token: hunter2secret",
-    `5:120 unknown key "token" in ${AT} -> no secret in the config: tokenFile or tokenEnv names where it is`,
+    `5:120 unknown key "token" in ${AT} -> tokenFile or tokenEnv instead: secrets do not belong in the configuration file`,
   ],
   [
     "forge: gitea",
     "forge: githb",
-    `5:38 ${AT}.forge is "githb", which is none of the known values -> did you mean "github"?`,
+    `5:38 ${AT}.forge has the unsupported value "githb" -> did you mean "github"?`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, labels: ['a,b']",
-    `5:129 ${AT}.labels[0] is no label -> a name of 1 to 50 characters, without commas and without spaces at its ends`,
+    `5:129 ${AT}.labels[0] is not a valid label -> a name of 1 to 50 characters, without commas or leading or trailing spaces`,
   ],
   [
     "tokenFile: token",
@@ -154,7 +154,7 @@ test.each([
 test("a folder has no forge", () => {
   const text = stackWith(WHOLE).replace("https://git.example/team/stack", "./manifests");
   expect(briefConfig(text)).toEqual([
-    `5:29 ${AT} has no repository at a forge: the source is a folder -> no such key, or an HTTPS or SSH URL in source.url`,
+    `5:29 ${AT} requires a repository on a forge, but the source is a local folder -> the key to be removed, or an HTTPS or SSH URL in source.url`,
   ]);
 });
 
@@ -180,6 +180,6 @@ test.each([
   expect(briefConfig(text)).toEqual([
     of === "ok"
       ? "ok"
-      : `5:29 ${AT} uses a branch named as the stack and -adopt, which cannot stand beside ${of} in the same repository -> another branch or another stack's name there`,
+      : `5:29 ${AT} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository -> a different branch or stack name`,
   ]);
 });

@@ -96,29 +96,29 @@ describe("parseExpression, what is wrong", () => {
   test.each([
     ["", "is empty"],
     ["  ", "is empty"],
-    ["status.phase = 'Ready'", "has = where == compares at character 14"],
-    ["status.phase ==", "has no value at its end"],
-    ["== 3", "has no value at character 1"],
-    ["status.phase == Ready and status.ready", "does not go on in a known way at character 23"],
-    ["(status.ready", "lacks a closing bracket at its end"],
-    ["status.ready)", "does not go on in a known way at character 13"],
-    ["status..ready", "has no name of a field at character 8"],
-    ["status.", "has no name of a field at its end"],
-    ["status.a[", "has no number, name in quotes or name=value at its end"],
-    ["status.a[-1]", "has no number, name in quotes or name=value at character 10"],
-    ["status.a[*]", "cannot be read from character 10 on"],
-    ["status.a[type=]", "has no value at character 15"],
-    ["status.a[0", "lacks a closing square bracket at its end"],
-    ["exists(status.ready", "lacks a closing bracket at its end"],
-    ["exists(3)", "has no name of a field at character 8"],
+    ["status.phase = 'Ready'", "uses = instead of == at character 14"],
+    ["status.phase ==", "is missing a value at the end"],
+    ["== 3", "is missing a value at character 1"],
+    ["status.phase == Ready and status.ready", "has an unexpected token at character 23"],
+    ["(status.ready", "is missing a closing parenthesis at the end"],
+    ["status.ready)", "has an unexpected token at character 13"],
+    ["status..ready", "is missing a field name at character 8"],
+    ["status.", "is missing a field name at the end"],
+    ["status.a[", "is missing an index, a quoted name or name=value at the end"],
+    ["status.a[-1]", "is missing an index, a quoted name or name=value at character 10"],
+    ["status.a[*]", "has invalid syntax at character 10"],
+    ["status.a[type=]", "is missing a value at character 15"],
+    ["status.a[0", "is missing a closing square bracket at the end"],
+    ["exists(status.ready", "is missing a closing parenthesis at the end"],
+    ["exists(3)", "is missing a field name at character 8"],
     ["size(status.hosts) > 1", "calls a function other than exists at character 1"],
-    ["1 < 2 < 3", "does not go on in a known way at character 7"],
-    [`status.phase == "Ready`, "cannot be read from character 17 on"],
-    ["status.a == 3x", "cannot be read from character 13 on"],
-    ["status.a == 1.2.3", "cannot be read from character 13 on"],
-    ["status.a ; process.exit()", "cannot be read from character 10 on"],
-    [`${"!".repeat(17)}status.a`, "nests too deep at character 18"],
-    [`${"(".repeat(17)}status.a${")".repeat(17)}`, "nests too deep at character 18"],
+    ["1 < 2 < 3", "has an unexpected token at character 7"],
+    [`status.phase == "Ready`, "has invalid syntax at character 17"],
+    ["status.a == 3x", "has invalid syntax at character 13"],
+    ["status.a == 1.2.3", "has invalid syntax at character 13"],
+    ["status.a ; process.exit()", "has invalid syntax at character 10"],
+    [`${"!".repeat(17)}status.a`, "is nested too deeply at character 18"],
+    [`${"(".repeat(17)}status.a${")".repeat(17)}`, "is nested too deeply at character 18"],
     [`status.${"a".repeat(1000)}`, "is longer than 1000 characters"],
   ])("%s: %s", (text, expected) => {
     expect(evaluated(text)).toBe(expected);
@@ -133,11 +133,11 @@ describe("parseExpression, what is wrong", () => {
     expect(parseFieldPath("spec.image.tag")).toMatchObject({ value: { text: "spec.image.tag" } });
     expect(parseFieldPath("spec.a == 1")).toEqual({
       ok: false,
-      what: "does not go on in a known way at character 8",
+      what: "has an unexpected token at character 8",
     });
     expect(parseFieldPath(`"spec"`)).toEqual({
       ok: false,
-      what: "has no name of a field at character 1",
+      what: "is missing a field name at character 1",
     });
   });
 });
@@ -149,9 +149,12 @@ describe("describeFields", () => {
       `status.phase is "Ready", status.replicas is 3, spec.replicas is 3`,
     ],
     [`status.error == "x"`, "status.error is missing"],
-    ["exists(status.hosts) || exists(spec)", "status.hosts is a list of 2, spec is an object"],
+    [
+      "exists(status.hosts) || exists(spec)",
+      "status.hosts is a list of length 2, spec is an object",
+    ],
     // A text outside of the status may be a password.
-    [`spec.user == "hunter2"`, "spec.user is a text"],
+    [`spec.user == "hunter2"`, "spec.user is a string"],
     ["!(status.a || status.a)", "status.a is missing"],
     ["true", ""],
   ])("%s: %s", (text, expected) => {
