@@ -63,7 +63,7 @@ describeReal("ClusterPort on a real API server", () => {
         () => {},
       );
       await eventually("not served", () => following.state().kind === "not-served");
-      expect(following.state().reason).toBe(`the cluster serves no Late in ${apiVersion}`);
+      expect(following.state().reason).toBe(`the cluster does not serve Late in ${apiVersion}`);
 
       await admin().create(lateCrd(group));
       await eventually("served", () => following.state().kind === "synced", { timeoutMs: 15_000 });

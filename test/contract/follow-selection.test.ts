@@ -187,9 +187,7 @@ describe("FollowedSelection", () => {
       },
     });
     await eventually("a came", () => namesIn(following).join() === "a");
-    expect(new Set(errors)).toEqual(
-      new Set(["a handler of cluster changes threw; following goes on"]),
-    );
+    expect(new Set(errors)).toEqual(new Set(["a watch event handler failed; the watch continues"]));
   });
 
   test("a state that was handed out does not change under the reader's hands", async () => {

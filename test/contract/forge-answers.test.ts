@@ -142,7 +142,7 @@ describe.each([
     const error = await forgeRefusal(forge.findPullRequest(REQUEST), world.token);
     expect(error).toMatchObject({ code: "rate-limited", retry: "after-wait" });
     expect(error.retryAtMs).toBe(NOW_MS + seconds * 1_000);
-    expect(error.message).toContain(`wants no request for ${seconds} s`);
+    expect(error.message).toContain(`rate limited by the forge for ${seconds} s`);
   });
 
   test("many closed pull requests with long bodies are no answer that is too large", async () => {

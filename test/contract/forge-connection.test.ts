@@ -167,7 +167,7 @@ describe.each([
   test("an unset variable, a certificate that is not trusted, a CA file that is missing", async () => {
     const unset = world.open(repository, { surroundings: { token: undefined } });
     expect(await refusalOf(unset.findPullRequest(REQUEST))).toBe(
-      "unauthorized: the variable FORGE_TOKEN of reports.pullRequest.tokenEnv is not set: put the forge's token there",
+      "unauthorized: the environment variable FORGE_TOKEN (reports.pullRequest.tokenEnv) is not set: set it to the forge's token",
     );
     const distrusting = world.open(repository, { config: { caFile: undefined } });
     expect(await refusalOf(distrusting.findPullRequest(REQUEST))).toMatch(

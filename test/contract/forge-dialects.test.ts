@@ -51,7 +51,7 @@ describe("only at GitHub", () => {
     };
     await forge.createPullRequest(REQUEST);
     expect(await refusalOf(forge.addLabels(1, ["drift"]))).toMatch(
-      /^forbidden: .*the token may not label pull request 1 \(403/,
+      /^forbidden: .*the token lacks permission to label pull request 1 \(403/,
     );
     await world.close();
   });

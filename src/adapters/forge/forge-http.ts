@@ -83,7 +83,7 @@ export class ForgeHttp {
     if (answer.json === undefined) {
       throw new ForgeError(
         "bad-answer",
-        `${this.#access.api}: the answer (${answer.status}) is no JSON: reports.pullRequest.api has to be the base of the forge's API`,
+        `${this.#access.api}: the response (${answer.status}) is not JSON: set reports.pullRequest.api to the base URL of the forge's API`,
       );
     }
     return answer.json;
@@ -124,7 +124,7 @@ export class ForgeHttp {
     if (TOKEN.test(token)) return token;
     throw new ForgeError(
       "unauthorized",
-      `${this.#access.api}: the token holds characters that no token has: check what reports.pullRequest names`,
+      `${this.#access.api}: the token contains invalid characters: check reports.pullRequest.tokenFile or tokenEnv`,
     );
   }
 
@@ -159,7 +159,8 @@ export class ForgeHttp {
   }
 
   async #dispatcher(): Promise<Dispatcher> {
-    if (this.#isClosed) throw new ForgeError("unreachable", `${this.#access.api}: was closed`);
+    if (this.#isClosed)
+      throw new ForgeError("unreachable", `${this.#access.api}: the connection is closed`);
     this.#opening ??= this.#open();
     return await this.#opening;
   }
@@ -194,7 +195,7 @@ export class ForgeHttp {
       if (size > answerBytesMax) {
         throw new ForgeError(
           "bad-answer",
-          `${this.#access.api}: sends more than ${answerBytesMax} bytes: check that reports.pullRequest.api is the base of the forge's API`,
+          `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
         );
       }
       chunks.push(chunk);
@@ -219,7 +220,7 @@ function parseUrl(text: string): URL {
   if (URL.canParse(text)) return new URL(text);
   throw new ForgeError(
     "unreachable",
-    "reports.pullRequest.api is no URL that can be asked: check it",
+    "reports.pullRequest.api is not a valid URL: set it to the base URL of the forge's API",
   );
 }
 

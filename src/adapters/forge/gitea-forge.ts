@@ -48,7 +48,7 @@ interface Finding {
   readonly read: (json: Json) => PullRequest;
 }
 
-const LOOKING = { method: "GET", action: "look for a pull request" } as const;
+const LOOKING = { method: "GET", action: "list pull requests" } as const;
 
 /**
  * Lists have no filter for the branch that is merged. Most often nothing is open and nothing was: two more questions say so;

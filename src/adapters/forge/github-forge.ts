@@ -38,7 +38,7 @@ export function createGitHubForge(
         direction: "desc",
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
-      const action = "look for a pull request";
+      const action = "list pull requests";
       for await (const page of readPages(http, {
         path: `${root}/pulls?${query.toString()}`,
         action,

@@ -59,7 +59,7 @@ export function createGitLabForge(
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
         body: { title, description: escapeQuickActions(body) },
-        action: `change merge request ${number}`,
+        action: `update merge request ${number}`,
       });
     },
     async addLabels(number, labels) {
@@ -130,7 +130,7 @@ async function find(
     per_page: String(PULL_REQUESTS_PER_PAGE),
   });
   const path = `${root}/merge_requests?${query.toString()}`;
-  for await (const page of readPages(http, { path, action: "look for a merge request" })) {
+  for await (const page of readPages(http, { path, action: "list merge requests" })) {
     const ours = page
       .filter((each) => isFrom(each, wanted.head))
       .map((each) => readPullRequest(each, parse, api));

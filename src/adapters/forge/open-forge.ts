@@ -66,7 +66,7 @@ function tokenReader(
     if (trimmed !== "") return await Promise.resolve(trimmed);
     throw new ForgeError(
       "unauthorized",
-      `the variable ${tokenEnv ?? ""} of reports.pullRequest.tokenEnv is not set: put the forge's token there`,
+      `the environment variable ${tokenEnv ?? ""} (reports.pullRequest.tokenEnv) is not set: set it to the forge's token`,
     );
   };
 }

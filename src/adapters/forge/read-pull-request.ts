@@ -24,7 +24,7 @@ export function readPullRequest(
   ) {
     throw new ForgeError(
       "bad-answer",
-      `${api}: an answer names no pull request: check reports.pullRequest.forge and reports.pullRequest.api`,
+      `${api}: the response is not a pull request: check reports.pullRequest.forge and reports.pullRequest.api`,
     );
   }
   // A branch that is gone has no commit, and a body may be null.

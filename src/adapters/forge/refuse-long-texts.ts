@@ -10,7 +10,7 @@ export function refuseLongTexts(texts: Texts, limits: ForgeLimits, api: string):
     if (length > limits[name]) {
       throw new ForgeError(
         "too-large",
-        `${api}: a ${name} of ${length} characters was not sent: the forge takes ${limits[name]}`,
+        `${api}: a ${name} of ${length} characters was not sent: the forge's limit is ${limits[name]}`,
       );
     }
   }

@@ -55,7 +55,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
         method: "PATCH",
         path: `${root}/pulls/${number}`,
         body: { title, body },
-        action: `change pull request ${number}`,
+        action: `update pull request ${number}`,
       });
     },
     addLabels: async (number, names) => await label(dialect, number, names),

@@ -29,7 +29,7 @@ export function translateForgeRefusal(
     const seconds = Math.ceil((retryAtMs - question.nowMs) / 1_000);
     return new ForgeError(
       "rate-limited",
-      `${where}: the forge wants no request for ${seconds} s (${quoted}): it is asked again then`,
+      `${where}: rate limited by the forge for ${seconds} s (${quoted}): will retry after that`,
       { retryAtMs },
     );
   }
@@ -46,31 +46,31 @@ function describe(
     case 401:
       return {
         code: "unauthorized",
-        text: `the forge does not take the token (${quoted}): put a valid one where reports.pullRequest names it`,
+        text: `the forge rejected the token (${quoted}): provide a valid one through reports.pullRequest.tokenFile or tokenEnv`,
       };
     case 403:
       return {
         code: "forbidden",
-        text: `the token may not ${action} (${quoted}): it has to read and write pull requests, their labels and comments, and commit statuses there`,
+        text: `the token lacks permission to ${action} (${quoted}): grant it read and write access to pull requests, labels, comments and commit statuses`,
       };
     case 404:
     case 410:
       return {
         code: "not-found",
-        text: `nothing found to ${action} (${quoted}): check reports.pullRequest.repository, the branches, and what the token may see`,
+        text: `cannot ${action}: not found (${quoted}): check reports.pullRequest.repository, the branches, and the token's access`,
       };
     case 408:
     case 504:
-      return { code: "timed-out", text: `the forge did not ${action} in time (${quoted})` };
+      return { code: "timed-out", text: `the request to ${action} timed out (${quoted})` };
     default:
       return status >= 500
         ? {
             code: "unreachable",
-            text: `the forge failed to ${action} (${quoted}): it is tried again`,
+            text: `the forge failed to ${action} (${quoted}): will retry`,
           }
         : {
             code: "refused",
-            text: `the forge does not ${action} (${quoted}): what it names has to change first`,
+            text: `the forge rejected the request to ${action} (${quoted}): fix the cause that it reports`,
           };
   }
 }
@@ -82,5 +82,5 @@ function describeRedirect(
 ): string {
   const location = headers["location"] ?? "";
   const { origin } = URL.canParse(location, api) ? new URL(location, api) : { origin: "nowhere" };
-  return `the forge redirects out of its API, to ${origin} (${quoted}): write the API's present base into reports.pullRequest.api`;
+  return `the forge redirected outside its API, to ${origin} (${quoted}): set reports.pullRequest.api to the current base URL`;
 }

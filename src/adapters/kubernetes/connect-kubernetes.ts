@@ -38,7 +38,7 @@ export function connectKubernetes(options: ConnectOptions): {
   const credentials = new CredentialCache(async () => {
     const loaded = await loadCredentials(options.credentials);
     // A kubeconfig may lead to another cluster than a person thinks.
-    if (!isNamed) log.info(`the cluster is ${loaded.server}`);
+    if (!isNamed) log.info(`using the API server at ${loaded.server}`);
     isNamed = true;
     return loaded;
   });

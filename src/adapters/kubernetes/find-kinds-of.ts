@@ -79,6 +79,6 @@ async function askKind(
       return "unanswered";
     default:
       if (answer.status >= 500) return "unanswered";
-      throw translateRefusal(answer, { what: `all of ${kindKey(kind)}`, isSecret: false });
+      throw translateRefusal(answer, { what: `list of ${kindKey(kind)}`, isSecret: false });
   }
 }

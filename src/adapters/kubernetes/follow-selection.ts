@@ -84,7 +84,7 @@ export class FollowedSelection implements Following {
     this.selection = options.selection;
     this.#state = {
       kind: "syncing",
-      reason: "the first list has not come back",
+      reason: "the initial list has not completed",
       objects: new Map(),
       gone: new Map(),
       resourceVersion: "",
@@ -134,7 +134,7 @@ export class FollowedSelection implements Following {
     } catch (error) {
       if (this.#stop.signal.aborted) return 0;
       if (!(error instanceof ClusterError)) {
-        this.#options.log.error("following a kind failed by a defect; trying again", {
+        this.#options.log.error("watch failed with an internal error; retrying", {
           kind: this.selection.kind,
           error: error instanceof Error ? (error.stack ?? error.message) : String(error),
         });
@@ -198,7 +198,7 @@ export class FollowedSelection implements Following {
     const { type, object } = parseWatchEvent(event) ?? {};
     if (type === undefined || object === undefined) {
       const what = describeSelection(this.selection);
-      throw new ClusterError("unreachable", `${what}: the watch sent something unknown`);
+      throw new ClusterError("unreachable", `${what}: the watch sent an invalid event`);
     }
     if (type === "ERROR") return this.#takeError(object);
     this.#resourceVersion = resourceVersionOf(object) || this.#resourceVersion;
@@ -244,7 +244,7 @@ export class FollowedSelection implements Following {
   #notServed(): number {
     this.#mustList = true;
     this.#objects = new Map();
-    const reason = `the cluster serves no ${this.selection.kind} in ${this.selection.apiVersion}`;
+    const reason = `the cluster does not serve ${this.selection.kind} in ${this.selection.apiVersion}`;
     if (this.#state.kind !== "not-served") this.#changed({ kind: "not-served", reason });
     return Math.min(this.#backOff(), this.#times.notServedMsMax);
   }
@@ -276,7 +276,7 @@ export class FollowedSelection implements Following {
     try {
       this.#options.onChange();
     } catch (error) {
-      this.#options.log.error("a handler of cluster changes threw; following goes on", {
+      this.#options.log.error("a watch event handler failed; the watch continues", {
         kind: this.selection.kind,
         error: error instanceof Error ? (error.stack ?? error.message) : String(error),
       });

@@ -258,7 +258,7 @@ async function readAnswer(response: Dispatcher.ResponseData, server: string): Pr
     if (!Buffer.isBuffer(chunk)) continue;
     sizeBytes += chunk.length;
     if (sizeBytes > ANSWER_BYTES_MAX) {
-      throw new ClusterError("too-large", `${server}: an answer is larger than 256 MiB`);
+      throw new ClusterError("too-large", `${server}: the response is larger than 256 MiB`);
     }
     chunks.push(chunk);
   }

@@ -43,6 +43,6 @@ function parseLine(line: string): unknown {
     return JSON.parse(line);
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    throw new ClusterError("unreachable", "a watch sent something that is no JSON", { cause });
+    throw new ClusterError("unreachable", "a watch event is not valid JSON", { cause });
   }
 }

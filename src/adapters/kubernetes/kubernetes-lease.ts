@@ -49,7 +49,7 @@ export class KubernetesLease implements LeasePort {
       const state = await this.#tryHold(name);
       if (state !== undefined) return state;
       if (tries === TRIES_MAX) {
-        throw new ClusterError("conflict", `${this.#what(name)}: others write it all the time`);
+        throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
       }
     }
   }
@@ -72,7 +72,7 @@ export class KubernetesLease implements LeasePort {
       if (answer.status !== 404 && answer.status !== 409) this.#refuse(answer, name);
       if (answer.status !== 409) return;
     }
-    throw new ClusterError("conflict", `${this.#what(name)}: others write it all the time`);
+    throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
   }
 
   /** `undefined`: the Lease changed under our hands. */

@@ -42,7 +42,7 @@ export async function listPages(client: HttpClient, request: ListRequest): Promi
     if (walk === WALKS_MAX) {
       throw new ClusterError(
         "unreachable",
-        `${request.what}: the list expires faster than it is read`,
+        `${request.what}: the continue token keeps expiring before the list is complete`,
       );
     }
   }

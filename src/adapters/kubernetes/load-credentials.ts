@@ -78,12 +78,12 @@ function refuseOutsideOfPod(config: KubeConfig): void {
   if (!server.includes("undefined")) return;
   throw new ClusterError(
     "no-cluster",
-    "cluster.connect is in-cluster, and this process does not run in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig, or to embedded for a trial",
+    "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig, or to embedded for a trial",
   );
 }
 
 /** What leads to another cluster than the one that cannot be had. */
-const OTHER_WAY = "name a kubeconfig and context in the configuration, or with $KUBECONFIG";
+const OTHER_WAY = "set cluster.kubeconfig and cluster.context, or $KUBECONFIG";
 
 const NO_EXTRAS: Extras = { tokenFile: undefined, impersonation: {} };
 
@@ -137,7 +137,7 @@ async function credentialsOf(
   if (!/^https?:\/\/[^/]/.test(server)) {
     throw new ClusterError(
       "no-cluster",
-      `${where}: names no API server ("${server}"); correct clusters[].cluster.server in it`,
+      `${where}: invalid API server URL ("${server}"); correct clusters[].cluster.server in it`,
     );
   }
   const applied = await applyOptions(config, { where, isPlain: server.startsWith("http:") });
@@ -154,10 +154,11 @@ async function credentialsOf(
 function missingContext(config: KubeConfig, where: string): string {
   const context = config.getCurrentContext();
   const names = config.getContexts().map((each) => each.name);
-  const known = names.length === 0 ? "it has no contexts" : `it has ${names.join(", ")}`;
+  const known =
+    names.length === 0 ? "it has no contexts" : `available contexts: ${names.join(", ")}`;
   return context === undefined || context === ""
     ? `${where}: no current context is set (${known}); set cluster.context`
-    : `${where}: there is no context "${context}" with a cluster (${known}); set cluster.context`;
+    : `${where}: context "${context}" does not exist or has no cluster (${known}); set cluster.context`;
 }
 
 interface AppliedOptions {
@@ -179,7 +180,7 @@ async function applyOptions(
     await config.applyToHTTPSOptions(options);
   } catch (cause) {
     const why = cause instanceof Error ? firstLine(cause.message) : "unknown error";
-    throw new ClusterError("unauthorized", `${from.where}: no credentials could be had: ${why}`, {
+    throw new ClusterError("unauthorized", `${from.where}: cannot obtain credentials: ${why}`, {
       cause,
     });
   }

@@ -9,7 +9,7 @@ export function translateOutage(error: unknown, server: string): ClusterError | 
   if (error instanceof ClusterError) return error;
   if (!(error instanceof Error)) return undefined;
   if (error.name === "TimeoutError") {
-    return new ClusterError("unreachable", `${server}: no answer within the time-out`, {
+    return new ClusterError("unreachable", `${server}: the request timed out`, {
       cause: error,
     });
   }

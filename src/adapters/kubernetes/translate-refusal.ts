@@ -153,8 +153,8 @@ function plainer(
   text: string,
   { status, code }: { readonly status: number; readonly code: ClusterErrorCode },
 ): string {
-  if (code === "unauthorized") return "the API server does not accept the credentials";
-  return text === "" ? `the server answered ${status}` : text;
+  if (code === "unauthorized") return "the API server rejected the credentials";
+  return text === "" ? `the server returned HTTP ${status}` : text;
 }
 
 function joinCauses(causes: readonly Cause[]): string {
@@ -176,7 +176,7 @@ function withoutValues(body: JsonObject, code: ClusterErrorCode): string {
   ].filter((field) => field !== "" && field !== "[]");
   const at = fields.length === 0 ? "" : ` at ${[...new Set(fields)].join(", ")}`;
   const by = webhook === undefined ? "the server" : `admission webhook "${webhook}"`;
-  return `refused by ${by}${at} (${code}; the words are kept back, they may hold values of the Secret)`;
+  return `rejected by ${by}${at} (${code}; message redacted because it may contain Secret values)`;
 }
 
 function causesOf(body: JsonObject): readonly Cause[] {

@@ -16,7 +16,7 @@ export function createMetrics(): ScrapedMetrics {
   const instruments = makeInstruments(registry);
   const hooks = new Counter({
     name: "lockstep_hooks_total",
-    help: "Requests at the listener for hooks, by what became of them",
+    help: "Webhook requests, by outcome",
     labelNames: ["outcome"],
     registers: [registry],
   });
@@ -68,13 +68,13 @@ function makeInstruments(registry: Registry): {
   return {
     passes: new Counter({
       name: "lockstep_passes_total",
-      help: "Passes that ended, by how",
+      help: "Completed reconciliation passes, by outcome",
       labelNames: ["stack", "outcome"],
       registers,
     }),
     duration: new Histogram({
       name: "lockstep_pass_duration_seconds",
-      help: "How long passes took",
+      help: "Duration of reconciliation passes in seconds",
       labelNames: ["stack"],
       buckets: [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300],
       registers,
@@ -87,7 +87,7 @@ function makeInstruments(registry: Registry): {
     }),
     drift: new Counter({
       name: "lockstep_drift_found_total",
-      help: "Differences found, by class and by what was done",
+      help: "Drift detected, by class and action",
       labelNames: ["stack", "class", "action"],
       registers,
     }),
@@ -99,7 +99,7 @@ function makeInstruments(registry: Registry): {
     }),
     contested: new Gauge({
       name: "lockstep_contested_reverts",
-      help: "How often a place that somebody fights for now was taken back",
+      help: "Number of reverts of each currently contested field",
       labelNames: ["stack", "object", "path", "manager"],
       registers,
     }),

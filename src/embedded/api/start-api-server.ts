@@ -51,7 +51,8 @@ interface ListenFault {
 
 const NO_ADDRESS: ListenFault = {
   code: "no-such-address",
-  advice: "this machine has no such address: set cluster.embedded.listen to 127.0.0.1:<port>",
+  advice:
+    "the address is not available on this machine: set cluster.embedded.listen to 127.0.0.1:<port>",
 };
 
 /** What the system says when it does not give an address, and what a person can do then. */
@@ -61,14 +62,14 @@ const FAULTS = new Map<string, ListenFault>([
     {
       code: "port-in-use",
       advice:
-        "another program has this port: stop it, or set cluster.embedded.listen to a free one",
+        "the port is already in use: stop the process that uses it, or set cluster.embedded.listen to a free port",
     },
   ],
   [
     "EACCES",
     {
       code: "port-forbidden",
-      advice: "this user may not take this port: set cluster.embedded.listen to one from 1024 on",
+      advice: "permission denied: set cluster.embedded.listen to port 1024 or higher",
     },
   ],
   ["EADDRNOTAVAIL", NO_ADDRESS],
@@ -84,7 +85,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
   if (!LOOPBACK.includes(host)) {
     throw new EmbeddedError(
       "no-such-address",
-      `the embedded cluster listens only on this machine: ${host} is none of ${LOOPBACK.join(", ")}; set cluster.embedded.listen to one of them`,
+      `the embedded cluster only listens on loopback: ${host} is not one of ${LOOPBACK.join(", ")}; set cluster.embedded.listen to one of them`,
     );
   }
   const server = createServer({

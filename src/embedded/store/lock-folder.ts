@@ -109,6 +109,6 @@ function inUse(path: string, holder: Holder | undefined): EmbeddedError {
   const who = holder === undefined ? "another process" : `process ${String(holder.pid)}`;
   return new EmbeddedError(
     "in-use",
-    `The embedded cluster's folder is in use by ${who} (${path}): stop it, or give this one another workDir.`,
+    `The embedded cluster's folder is in use by ${who} (${path}): stop it, or change agent.workDir.`,
   );
 }

@@ -22,7 +22,7 @@ export function notWritable(error: unknown, where: string): unknown {
   if (code === undefined || !CODES.includes(code)) return error;
   return new EmbeddedError(
     "folder-not-writable",
-    `The embedded cluster cannot write ${where} (${code}): make it writable, or set another workDir.`,
+    `The embedded cluster cannot write ${where} (${code}): make it writable, or change agent.workDir.`,
     error,
   );
 }
@@ -31,6 +31,6 @@ export function notWritable(error: unknown, where: string): unknown {
 export function noFile(path: string): EmbeddedError {
   return new EmbeddedError(
     "folder-not-writable",
-    `The embedded cluster cannot use ${path}, which is no regular file or much too large: remove it, or set another workDir.`,
+    `The embedded cluster cannot use ${path}, which is not a regular file or is too large: remove it, or change agent.workDir.`,
   );
 }

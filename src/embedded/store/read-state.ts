@@ -130,7 +130,7 @@ function placeOf(value: Json | undefined): Place | undefined {
 function damaged(path: string, at: number): EmbeddedError {
   return new EmbeddedError(
     "state-damaged",
-    `The embedded cluster's state file ${path} is damaged at byte ${String(at)}: remove it to start with an empty cluster, or put a copy of it back.`,
+    `The embedded cluster's state file ${path} is corrupt at byte ${String(at)}: remove it to start with an empty cluster, or restore a backup.`,
   );
 }
 
@@ -138,6 +138,6 @@ function otherVersion(path: string, version: number): EmbeddedError {
   const isOlder = version < STATE_VERSION;
   return new EmbeddedError(
     isOlder ? "state-older" : "state-newer",
-    `The embedded cluster's state file ${path} has format ${String(version)} of ${isOlder ? "an older" : "a newer"} Lockstep, and this one reads format ${String(STATE_VERSION)}: remove it to start with an empty cluster, or use that Lockstep.`,
+    `The embedded cluster's state file ${path} has format ${String(version)} from ${isOlder ? "an older" : "a newer"} version of Lockstep, but this version reads format ${String(STATE_VERSION)}: remove it to start with an empty cluster, or use that version.`,
   );
 }

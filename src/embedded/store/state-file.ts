@@ -137,7 +137,7 @@ export class StateFile {
     if (cut > 0) {
       ftruncateSync(this.#file, found.intactBytes);
       report(
-        `Cut ${String(cut)} bytes off the end of ${this.#path}: the last write of the embedded cluster was interrupted before anybody saw it.`,
+        `Truncated ${String(cut)} bytes from the end of ${this.#path}: the embedded cluster's last write was interrupted before it was acknowledged.`,
       );
     }
     return found;
@@ -171,7 +171,7 @@ function readBytes(path: string): Buffer | undefined {
     case "odd":
       throw new EmbeddedError(
         "state-damaged",
-        `The embedded cluster's state file ${path} is no regular file of at most ${String(FILE_BYTES_MAX / 2 ** 20)} MiB: remove it to start with an empty cluster, or put a copy of it back.`,
+        `The embedded cluster's state file ${path} is not a regular file of at most ${String(FILE_BYTES_MAX / 2 ** 20)} MiB: remove it to start with an empty cluster, or restore a backup.`,
       );
     case "file":
       return found.bytes;

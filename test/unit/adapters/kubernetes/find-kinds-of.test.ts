@@ -53,6 +53,6 @@ test.each([429, 500, 503])(
 test.each([400, 401])("a server that says %i says nothing", async (status) => {
   const headers = { "retry-after": "0" };
   await expect(kindsOf([SOME, { status, body: { message: "not now" }, headers }])).rejects.toThrow(
-    /all of K1/,
+    /list of K1/,
   );
 });

@@ -34,7 +34,7 @@ test("a line that never ends is refused at 16 MiB", () => {
 
 test("a line that is no JSON is an outage, not a defect", () => {
   expect(() => new JsonLines().push(Buffer.from("<html>\n"))).toThrow(
-    new ClusterError("unreachable", "a watch sent something that is no JSON"),
+    new ClusterError("unreachable", "a watch event is not valid JSON"),
   );
 });
 

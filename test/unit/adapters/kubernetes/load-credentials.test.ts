@@ -77,7 +77,7 @@ describe("loadCredentials", () => {
       what: "no such context",
       context: "y",
       text: CLUSTER,
-      says: 'there is no context "y" with a cluster (it has x)',
+      says: 'context "y" does not exist or has no cluster (available contexts: x)',
     },
     {
       what: "no current context",
@@ -101,7 +101,7 @@ describe("loadCredentials", () => {
       what: "no server",
       context: undefined,
       text: CLUSTER.replace(/server: "[^"]*"/, 'server: "nowhere"'),
-      says: 'names no API server ("nowhere")',
+      says: 'invalid API server URL ("nowhere")',
     },
   ])("$what is said in words", async ({ context, text, says }) => {
     const folder = await temporaryFolder();
@@ -119,13 +119,13 @@ describe("loadCredentials", () => {
       context: undefined,
     });
     await expect(load).rejects.toThrow(
-      "kubeconfig /no/such/file: there is no such file; name a kubeconfig and context in the configuration",
+      "kubeconfig /no/such/file: there is no such file; set cluster.kubeconfig and cluster.context",
     );
   });
 
   test("in-cluster outside of a pod is said in words, with what to set instead", async () => {
     await expect(loadCredentials({ kind: "in-cluster" })).rejects.toThrow(
-      "cluster.connect is in-cluster, and this process does not run in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig",
+      "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig",
     );
   });
 
@@ -163,7 +163,7 @@ describe("loadCredentials", () => {
     const exec = "{ apiVersion: client.authentication.k8s.io/v1, command: /no/such/plugin }";
     const text = `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]\n`;
     const load = loadFrom(await temporaryFolder(), text);
-    await expect(load).rejects.toThrow("no credentials could be had: spawn /no/such/plugin ENOENT");
+    await expect(load).rejects.toThrow("cannot obtain credentials: spawn /no/such/plugin ENOENT");
   });
 });
 

@@ -11,7 +11,7 @@ test.each([
 ])("G5: of a Secret only path and code are kept: $refusal", ({ refusal, means, at }) => {
   const error = translate(readRefusal(refusal), { isSecret: true });
   expect(error.message).toBe(
-    `X/ns/a: refused by the server${at} (${means}; the words are kept back, they may hold values of the Secret)`,
+    `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,
   );
 });
 
@@ -41,6 +41,6 @@ test("G5: whatever status admission answers with, its words about a Secret are k
 test("a webhook that refused a Secret is named, its words are not", () => {
   const error = translate(readRefusal("webhook-denies"), { isSecret: true });
   expect(error.message).toBe(
-    'X/ns/a: refused by admission webhook "deny.example.com" (invalid; the words are kept back, they may hold values of the Secret)',
+    'X/ns/a: rejected by admission webhook "deny.example.com" (invalid; message redacted because it may contain Secret values)',
   );
 });

@@ -160,7 +160,7 @@ describe("translateRefusal", () => {
     {
       refusal: "unauthorized",
       means: "unauthorized",
-      says: "the API server does not accept the credentials",
+      says: "the API server rejected the credentials",
     },
     {
       refusal: "missing-namespace",

@@ -25,7 +25,7 @@ test("a folder is locked until it is given free", () => {
   const folder = newFolder();
   const unlock = lockFolder(folder);
   expect(refusalOf(() => lockFolder(folder))).toBe(
-    `in-use: The embedded cluster's folder is in use by process ${String(process.pid)} (${folder}/lock): stop it, or give this one another workDir.`,
+    `in-use: The embedded cluster's folder is in use by process ${String(process.pid)} (${folder}/lock): stop it, or change agent.workDir.`,
   );
   unlock();
   expect(filesOf(folder)).toBe("");

@@ -70,7 +70,7 @@ function somePlaces(from: number, to: number): readonly number[] {
 }
 
 function cutMessage(sizeBytes: number): string {
-  return ` (Cut ${String(sizeBytes)} bytes off the end of /state.jsonl: the last write of the embedded cluster was interrupted before anybody saw it.)`;
+  return ` (Truncated ${String(sizeBytes)} bytes from the end of /state.jsonl: the embedded cluster's last write was interrupted before it was acknowledged.)`;
 }
 
 function damagedAt(bytes: Buffer, at: number): Buffer {
@@ -128,7 +128,7 @@ test("bytes of nothing at the end, as after a power cut, are cut off, once", () 
 });
 
 const DAMAGED =
-  /^state-damaged: .* state file .*state\.jsonl is damaged at byte \d+: remove it to start/;
+  /^state-damaged: .* state file .*state\.jsonl is corrupt at byte \d+: remove it to start/;
 
 test("damage in the middle is an error that names the file and what to do", () => {
   const { bytes, ends } = threeChanges();
@@ -147,7 +147,7 @@ test("damage in the middle is an error that names the file and what to do", () =
 test("a missing line in the middle is damage", () => {
   const { bytes, ends } = threeChanges();
   const without = Buffer.concat([bytes.subarray(0, ends[1]), bytes.subarray(ends[2])]);
-  expect(() => reopen(folderWith(without))).toThrow("is damaged at byte");
+  expect(() => reopen(folderWith(without))).toThrow("is corrupt at byte");
 });
 
 test.each([
@@ -261,7 +261,7 @@ test.each([
   mkdirSync(folder, { recursive: true });
   make(stateFile(folder));
   expect(refusalOf(() => openTestStore({ folder }))).toMatch(
-    /^state-damaged: .*state\.jsonl is no regular file of at most 1024 MiB: remove it/,
+    /^state-damaged: .*state\.jsonl is not a regular file of at most 1024 MiB: remove it/,
   );
   // The lock is gone again.
   rmSync(stateFile(folder), { recursive: true });
@@ -273,6 +273,6 @@ test("a pipe in place of the lock is a refusal at once", () => {
   mkdirSync(folder, { recursive: true });
   execFileSync("mkfifo", [join(folder, "lock")]);
   expect(refusalOf(() => openTestStore({ folder }))).toMatch(
-    /^folder-not-writable: .*lock, which is no regular file .*: remove it/,
+    /^folder-not-writable: .*lock, which is not a regular file .*: remove it/,
   );
 });
