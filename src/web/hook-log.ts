@@ -5,16 +5,16 @@ import type { HookOutcome } from "../ports/metrics-port.ts";
 const QUIET_MS = 60_000;
 
 const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
-  "no-stack": "a hook names a repository that no stack follows",
-  unsigned: "a hook without a signature was refused: set the secret at the forge, too",
-  forged: "a hook was refused: its signature is not of the secret in agent.hooks",
-  "too-large": "a hook was refused: its body is larger than 1 MiB",
-  cut: "a hook was not heard: its body broke off, or did not come in time",
-  "wrong-path": "a request to the address of agent.hooks was for another path than /hooks/git",
-  "wrong-method": "a request for /hooks/git was no POST",
+  "no-stack": "webhook ignored: no stack uses its repository; check source.url",
+  unsigned: "webhook rejected: it has no signature; set the webhook secret on the forge",
+  forged: "webhook rejected: its signature does not match the secret in agent.hooks",
+  "too-large": "webhook rejected: its body is larger than 1 MiB",
+  cut: "webhook rejected: its body was incomplete or timed out",
+  "wrong-path": "webhook rejected: unknown path; send it to /hooks/git",
+  "wrong-method": "webhook rejected: /hooks/git only accepts POST",
   "wrong-type":
-    "a hook was refused: it is neither JSON nor a form; set its content type at the forge",
-  "no-secret": "hooks are refused",
+    "webhook rejected: unsupported content type; choose JSON or form encoding on the forge",
+  "no-secret": "rejecting all webhooks",
 };
 
 /** Says what went wrong with hooks, in one line for each kind, however many come. @param now Epoch milliseconds. */

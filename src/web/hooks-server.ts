@@ -68,19 +68,22 @@ export async function startHooksServer(listen: Listen, hooks: Hooks): Promise<Ru
 
 /** What everybody hears; why a signature is wrong is said to nobody. */
 const ANSWERS: Readonly<Record<HookOutcome, Answer>> = {
-  rung: textAnswer(202, "The stacks of this repository look now."),
-  "no-stack": textAnswer(202, "No stack follows this repository."),
-  unsigned: textAnswer(401, "Not signed with the secret of this agent."),
-  forged: textAnswer(401, "Not signed with the secret of this agent."),
-  "too-large": textAnswer(413, "A hook is at most 1 MiB."),
-  cut: textAnswer(400, "The body did not come."),
-  "wrong-path": textAnswer(404, `There is POST ${PATH}.`),
+  rung: textAnswer(202, "Sync triggered for the stacks that use this repository."),
+  "no-stack": textAnswer(202, "No stack uses this repository."),
+  unsigned: textAnswer(401, "Missing or invalid webhook signature."),
+  forged: textAnswer(401, "Missing or invalid webhook signature."),
+  "too-large": textAnswer(413, "The request body is larger than 1 MiB."),
+  cut: textAnswer(400, "The request body was incomplete or timed out."),
+  "wrong-path": textAnswer(404, `Not found. Send webhooks to POST ${PATH}.`),
   "wrong-method": {
-    ...textAnswer(405, "Only POST is answered here."),
+    ...textAnswer(405, "Method not allowed. Use POST."),
     headers: { Allow: "POST" },
   },
-  "wrong-type": textAnswer(415, "A hook is application/json, or a form with payload=."),
-  "no-secret": textAnswer(503, "The secret of this agent cannot be read."),
+  "wrong-type": textAnswer(
+    415,
+    "Unsupported content type. Send application/json, or a form with payload=.",
+  ),
+  "no-secret": textAnswer(503, "The agent cannot read its webhook secret."),
 };
 
 async function hear(request: IncomingMessage, hooks: Hooks): Promise<Heard> {

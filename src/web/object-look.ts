@@ -1,4 +1,5 @@
 import type { ObjectStatus, Phase } from "../core/report/status-document.ts";
+import { PHASE_NAMES } from "../core/wording/phase-names.ts";
 import type { IconName } from "./icon.ts";
 
 /** What a person who looks at many objects wants to tell apart. */
@@ -11,21 +12,21 @@ export interface ObjectLook {
 }
 
 const LOOKS: Readonly<Record<Phase, ObjectLook>> = {
-  Pending: { word: "Pending", icon: "clock", group: "moving" },
-  DelayingChanges: { word: "Held", icon: "pause", group: "held" },
-  ApplyingChanges: { word: "Rolling out", icon: "rolling", group: "moving" },
-  Ready: { word: "Ready", icon: "ready", group: "ready" },
-  Stalled: { word: "Stalled", icon: "cross", group: "stalled" },
-  Done: { word: "Done", icon: "ready", group: "ready" },
-  Skipped: { word: "Skipped", icon: "dash", group: "ready" },
-  Pruning: { word: "Being deleted", icon: "trash", group: "moving" },
+  Pending: { word: PHASE_NAMES.Pending, icon: "clock", group: "moving" },
+  DelayingChanges: { word: PHASE_NAMES.DelayingChanges, icon: "pause", group: "held" },
+  ApplyingChanges: { word: PHASE_NAMES.ApplyingChanges, icon: "rolling", group: "moving" },
+  Ready: { word: PHASE_NAMES.Ready, icon: "ready", group: "ready" },
+  Stalled: { word: PHASE_NAMES.Stalled, icon: "cross", group: "stalled" },
+  Done: { word: PHASE_NAMES.Done, icon: "ready", group: "ready" },
+  Skipped: { word: PHASE_NAMES.Skipped, icon: "dash", group: "ready" },
+  Pruning: { word: PHASE_NAMES.Pruning, icon: "trash", group: "moving" },
 };
 
-/** The phases of a group by their own names, as the terminal and the JSON have them. */
+/** The names of the phases in a group. */
 export function phasesOf(group: ObjectGroup): string {
-  return Object.entries(LOOKS)
-    .filter(([, look]) => look.group === group)
-    .map(([phase]) => phase)
+  return Object.values(LOOKS)
+    .filter((look) => look.group === group)
+    .map(({ word }) => word)
     .join(", ");
 }
 

@@ -58,7 +58,7 @@ export async function startPageServer(
       answer: (request) =>
         isAllowedHost(request.host, listen)
           ? answerPage(request, hub, options)
-          : textAnswer(421, "This server is not known by that name; open it by its address."),
+          : textAnswer(421, "Host name not allowed. Open this page by its IP address."),
     });
     return {
       port: server.port,
@@ -90,7 +90,7 @@ function answerPage(request: Request, hub: EventHub, options: PageOptions): Answ
     default: {
       const asset = options.assets.get(request.path);
       return asset === undefined
-        ? textAnswer(404, "There is /, /events and /status.json.")
+        ? textAnswer(404, "Not found. Available paths: /, /events and /status.json.")
         : pageAnswer(asset.contentType, asset.body);
     }
   }
@@ -99,7 +99,7 @@ function answerPage(request: Request, hub: EventHub, options: PageOptions): Answ
 function answerEvents({ query, lastEventId }: Request, hub: EventHub): Answer | Streaming {
   if (hub.isFull()) {
     return {
-      ...textAnswer(503, "Too many have this page open; close one of them."),
+      ...textAnswer(503, "Too many open connections to this page. Close another tab and retry."),
       headers: { ...PAGE_HEADERS, "Retry-After": "10" },
     };
   }

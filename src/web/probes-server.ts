@@ -32,6 +32,6 @@ async function answerProbe(path: string, { isReady, metrics }: Probes): Promise<
     case "/metrics":
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     default:
-      return textAnswer(404, "There is /healthz, /readyz and /metrics.");
+      return textAnswer(404, "Not found. Available paths: /healthz, /readyz and /metrics.");
   }
 }

@@ -54,7 +54,12 @@ export function renderBoard(scene: StackScene): PageNode {
     ),
     rest === 0
       ? undefined
-      : element("p", { class: "hint" }, `${countText(rest, "object")} more are in `, statusLink()),
+      : element(
+          "p",
+          { class: "hint" },
+          `${countText(rest, "object")} not shown; see `,
+          statusLink(),
+        ),
   );
 }
 

@@ -49,7 +49,7 @@ export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
             { class: "card-line" },
             spaced(
               element("span", { class: "card-name" }, name),
-              element("span", { class: "card-phase", title: object.phase }, look.word),
+              element("span", { class: "card-phase" }, look.word),
             ),
           ),
           element(
@@ -143,15 +143,15 @@ function aside(parts: readonly Content[]): Content {
 }
 
 function renderMore(object: ObjectStatus, scene: StackScene): PageNode {
-  const { id, phase, appliedRevision } = object;
+  const { id, appliedRevision } = object;
   return element(
     "dl",
     { class: "more" },
     term("Object", element("code", {}, id)),
-    term("Phase", phase),
-    term("Applied at", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
-    edgeTerm("Comes after", scene.targetsOf(id), scene),
-    edgeTerm("Comes before", scene.dependentsOf(id), scene),
+    term("Phase", objectLook(object).word),
+    term("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
+    edgeTerm("Depends on", scene.targetsOf(id), scene),
+    edgeTerm("Required by", scene.dependentsOf(id), scene),
   );
 }
 

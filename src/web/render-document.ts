@@ -25,7 +25,7 @@ export function renderDocument(
       element(
         "footer",
         {},
-        element("p", {}, "Read-only: what changes a cluster is a commit. "),
+        element("p", {}, "This page is read-only. To change the cluster, commit to Git. "),
         element("a", { href: "/status.json" }, "status.json"),
       ),
     ),
@@ -61,7 +61,7 @@ function renderBanner({ cluster }: PageDocument, nowMs: number): PageNode {
     element(
       "p",
       { id: "connection", class: "connection", role: "status", "data-connection": "still" },
-      `As of ${utcText(nowMs)}; reload for news`,
+      `As of ${utcText(nowMs)}; reload to update`,
     ),
   );
 }

@@ -13,8 +13,8 @@ const FAULTS_MAX = 50;
 export function renderFaults(scene: StackScene): PageNode | undefined {
   const { name, refusals, problems, cycles } = scene.stack.status;
   const faults: readonly (readonly [string, Content])[] = [
-    ...refusals.map((each) => ["Refused", describeRefusal(each)] as const),
-    ...problems.map((each) => ["Problem", describeProblem(each)] as const),
+    ...refusals.map((each) => ["Error", describeRefusal(each)] as const),
+    ...problems.map((each) => ["Invalid", describeProblem(each)] as const),
     ...cycles.map((ids) => ["Cycle", cycleText(ids, scene)] as const),
   ];
   if (faults.length === 0) return undefined;
@@ -23,7 +23,7 @@ export function renderFaults(scene: StackScene): PageNode | undefined {
   return element(
     "section",
     { id: `${heading}-section`, class: "faults" },
-    element("h3", { id: heading }, icon("alert"), `${countText(faults.length, "thing")} to mend`),
+    element("h3", { id: heading }, icon("alert"), `${countText(faults.length, "error")} to fix`),
     element(
       "ul",
       {},

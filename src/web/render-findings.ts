@@ -39,7 +39,7 @@ export function renderFindings(scene: StackScene): readonly PageNode[] {
     renderList(scene, "Restarts", {
       entries: restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, scene)),
     }),
-    renderList(scene, "Offered to Git", {
+    renderList(scene, "Proposed changes", {
       entries:
         pullRequest === undefined
           ? []
@@ -67,12 +67,12 @@ function renderDrifts(scene: StackScene): PageNode | undefined {
   const shown = drift.filter((each) => !older.has(each));
   return renderList(scene, "Drift", {
     entries: shown.map((each) => renderDrift(each, scene)),
-    none: objects.length === 0 ? "" : "Nobody but Git changed these objects.",
+    none: objects.length === 0 ? "" : "No drift detected.",
     folded: [...older].map((each) => renderDrift(each, scene)),
     note:
       reverted.length === 0
         ? ""
-        : `What was reverted stays in this list until ${DRIFTS_KEPT_MAX} newer differences have come; a status that is too long for the cluster is kept without it, and a restart forgets it.`,
+        : `Reverted drift stays in this list until ${DRIFTS_KEPT_MAX} newer entries replace it. If the status is too large for the state ConfigMap, this history is not stored and is lost on restart.`,
   });
 }
 
@@ -175,11 +175,11 @@ function driftTone(drift: DriftStatus): string {
 function attributionText(attribution: string): string {
   switch (attribution) {
     case "recorded":
-      return "as the object's managed fields say";
+      return "according to managedFields";
     case "shared":
       return "one of several owners";
     case "unknown":
-      return "nothing recorded who it was";
+      return "field manager unknown";
     default:
       return attribution;
   }
@@ -200,7 +200,7 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
         {},
         objectLink(scene, id),
         ": ",
-        `${managers.join(" and ") || "somebody"} took `,
+        `${managers.join(" and ") || "an unknown manager"} changed `,
         path === "" ? "the whole object" : element("code", {}, readablePath(path)),
         ` ${countText(count, "time")}`,
       ),
@@ -215,7 +215,7 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
           ),
           nextRevertAt === undefined
             ? undefined
-            : element("span", {}, "next ", element("code", {}, nextRevertAt)),
+            : element("span", {}, "next revert ", element("code", {}, nextRevertAt)),
           element("span", {}, "last ", timeElement(last), " ago"),
           element("span", {}, "first ", timeElement(first), " ago"),
         ),

@@ -24,7 +24,7 @@ export function summarizePage({ stacks }: PageDocument): string {
   if (stacks.length === 1) return `${only.status.name}: ${stackState(only).text}`;
   const inSync = stacks.filter(({ status }) => status.inSync).length;
   const bad = stacks.filter((each) => stackState(each).tone === "bad").length;
-  const trouble = bad === 0 ? "" : `, ${bad} in trouble`;
+  const trouble = bad === 0 ? "" : `, ${bad} failing`;
   return `${inSync} of ${countText(stacks.length, "stack")} in sync${trouble}`;
 }
 
@@ -59,11 +59,11 @@ function renderNoStacks(): PageNode {
     element(
       "p",
       {},
-      "A stack is one folder of a Git repository that Lockstep keeps a cluster equal to. Name one under ",
+      "A stack is a folder of a Git repository that Lockstep syncs to a cluster. Add one under ",
       element("code", {}, "stacks:"),
       " in ",
       element("code", {}, "agent.config.yaml"),
-      " and start the agent again.",
+      " and restart the agent.",
     ),
   );
 }

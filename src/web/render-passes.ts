@@ -26,7 +26,7 @@ export function renderPasses(scene: StackScene): PageNode | undefined {
         class: "pass-scroll",
         role: "region",
         tabindex: "0",
-        "aria-label": `Passes of ${status.name}, the youngest first`,
+        "aria-label": `Passes of ${status.name}, newest first`,
       },
       element(
         "ol",
@@ -57,7 +57,7 @@ function renderPass(pass: PassRecord, scene: StackScene): PageNode {
           element("span", {}, `took ${lengthText(durationMs)}`),
           quietPasses === 0
             ? undefined
-            : element("span", {}, `then ${quietText(quietPasses)} without news`),
+            : element("span", {}, `then ${quietText(quietPasses)} without changes`),
         ),
       ),
       steps.length === 0 ? undefined : renderSteps(steps, scene),
@@ -84,7 +84,7 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
   const parts = [
     [counts.applied, "applied"],
     [counts.reverted, "reverted"],
-    [counts.refused, "refused"],
+    [counts.refused, "failed"],
     [counts.held, "held"],
   ] as const;
   const told = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
@@ -114,13 +114,13 @@ const DONE: Readonly<Record<PassStepRecord["done"], string>> = {
   created: "created",
   changed: "changed",
   reverted: "reverted",
-  answered: "was reverted on demand, or had nothing to revert",
-  released: "left to its autoscaler or to ignore",
-  restarted: "restarted, for a Secret or ConfigMap changed",
-  noted: "given what is known of its Secrets and ConfigMaps",
+  answered: "revert request processed",
+  released: "fields released to its autoscaler or an ignore rule",
+  restarted: "restarted because a Secret or ConfigMap changed",
+  noted: "Secret and ConfigMap digests recorded",
   deleted: "deleted",
-  conflicted: "was written by somebody else at the same moment",
-  refused: "was refused",
+  conflicted: "conflicted with a concurrent write",
+  refused: "failed",
 };
 
 function lengthText(durationMs: number): string {

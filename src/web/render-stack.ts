@@ -21,7 +21,7 @@ const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
 /** The state of a stack as its heading and the overview tell it. Before the first pass it is only being looked at. */
 export function stackState({ status, lookedAt }: PageStack): StateInWords {
   return lookedAt === ""
-    ? { text: "the repository and the cluster are being read", tone: "wait" }
+    ? { text: "reading the repository and the cluster", tone: "wait" }
     : describeState(status);
 }
 
@@ -70,21 +70,21 @@ function renderFacts({ status, source, mode, lookedAt }: PageStack): PageNode {
     fact("Commit", commitElement(revision)),
     tip === revision || tip === ""
       ? undefined
-      : fact("Newest", commitElement(tip), " (not in force)"),
+      : fact("Latest", commitElement(tip), " (not active)"),
     fact(
       "Source",
       `${source.url}, branch ${source.branch}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
-    fact("Writes since the start", String(writes)),
-    fact("Looked at", ...(lookedAt === "" ? ["not yet"] : [timeElement(lookedAt), " ago"])),
+    fact("Writes since startup", String(writes)),
+    fact("Last checked", ...(lookedAt === "" ? ["not yet"] : [timeElement(lookedAt), " ago"])),
   );
 }
 
 function modeNote(mode: PageStack["mode"], { objects }: PageStack["status"]): readonly string[] {
   if (mode !== "observe") return [];
   const hasOthers = objects.some((each) => each.mode !== undefined && each.mode !== mode);
-  return [hasOthers ? " (but for objects with another mode)" : " (nothing is written)"];
+  return [hasOthers ? " (except for objects with another mode)" : " (nothing is written)"];
 }
 
 function fact(name: string, ...content: readonly Content[]): PageNode {
@@ -93,24 +93,24 @@ function fact(name: string, ...content: readonly Content[]): PageNode {
 
 /** What to do when there is nothing to show. */
 function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
-  const place = source.path === "." ? "" : ` below ${source.path}`;
+  const place = source.path === "." ? "" : ` under ${source.path}`;
   if (lookedAt === "") {
     return emptyNote(
-      "First look",
-      `Lockstep reads branch ${source.branch} of ${source.url} and lists what is in the cluster. The objects appear here as soon as both have answered.`,
+      "Loading",
+      `Lockstep is fetching branch ${source.branch} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
     );
   }
   if (status.revision === "") {
     return emptyNote(
-      "Nothing is in force yet",
+      "No active revision yet",
       status.tip === ""
         ? `No commit of branch ${source.branch} of ${source.url} has been read yet. Push one, or correct source.url and source.branch in the configuration.`
-        : "The newest commit is not applied because of the problems above. Push a corrected one; it is taken at once.",
+        : "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
     );
   }
   return emptyNote(
     "No objects",
-    `Commit ${shortCommit(status.revision)} has no manifest${place}. Add a YAML file, commit it and push it to branch ${source.branch}; it is applied at once.`,
+    `Commit ${shortCommit(status.revision)} has no manifests${place}. Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`,
   );
 }
 

@@ -62,24 +62,27 @@ async function listenOn(server: Server, { listen, key }: ListenerOptions): Promi
 
 const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why: string }> =
   new Map([
-    ["EADDRINUSE", { code: "port-in-use", why: "another process listens there" }],
+    ["EADDRINUSE", { code: "port-in-use", why: "the address is already in use" }],
     [
       "EACCES",
       {
         code: "port-forbidden",
-        why: "ports under 1024 need a right that this process does not have",
+        why: "permission denied (ports below 1024 are privileged)",
       },
     ],
-    ["EADDRNOTAVAIL", { code: "no-such-address", why: "this machine does not have the address" }],
-    ["ENOTFOUND", { code: "no-such-address", why: "the name does not resolve" }],
-    ["EAI_AGAIN", { code: "no-such-address", why: "the name does not resolve" }],
+    [
+      "EADDRNOTAVAIL",
+      { code: "no-such-address", why: "the address is not available on this machine" },
+    ],
+    ["ENOTFOUND", { code: "no-such-address", why: "the host name does not resolve" }],
+    ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
   ]);
 
 function translate(error: Error, { listen, key }: Pick<ListenerOptions, "listen" | "key">): Error {
   const known = CODES.get("code" in error ? error.code : undefined);
   if (known === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  const message = `Cannot listen on ${host}:${listen.port}: ${known.why}; set another ${key} in the config.`;
+  const message = `Cannot listen on ${host}:${listen.port}: ${known.why}; change ${key} in the configuration.`;
   return new ListenError(known.code, message, error);
 }
 

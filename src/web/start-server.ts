@@ -41,7 +41,7 @@ async function respond(
   const answered = isRead
     ? await answer(readRequest(request))
     : {
-        ...textAnswer(405, "Only GET and HEAD are answered here."),
+        ...textAnswer(405, "Method not allowed. Use GET or HEAD."),
         // The body of a refused request is not read.
         headers: { Allow: "GET, HEAD", Connection: "close" },
       };

@@ -12,12 +12,12 @@ beforeEach(async () => {
 
 describe("a request that is no hook", () => {
   test.each([
-    ["GET", "/hooks/git", 405, "Only POST is answered here.\n", "wrong-method"],
-    ["PUT", "/hooks/git?a=b", 405, "Only POST is answered here.\n", "wrong-method"],
-    ["GET", "/", 404, "There is POST /hooks/git.\n", "wrong-path"],
-    ["POST", "/hooks", 404, "There is POST /hooks/git.\n", "wrong-path"],
-    ["POST", "/hooks/git/", 404, "There is POST /hooks/git.\n", "wrong-path"],
-    ["POST", "//hooks/git", 404, "There is POST /hooks/git.\n", "wrong-path"],
+    ["GET", "/hooks/git", 405, "Method not allowed. Use POST.\n", "wrong-method"],
+    ["PUT", "/hooks/git?a=b", 405, "Method not allowed. Use POST.\n", "wrong-method"],
+    ["GET", "/", 404, "Not found. Send webhooks to POST /hooks/git.\n", "wrong-path"],
+    ["POST", "/hooks", 404, "Not found. Send webhooks to POST /hooks/git.\n", "wrong-path"],
+    ["POST", "/hooks/git/", 404, "Not found. Send webhooks to POST /hooks/git.\n", "wrong-path"],
+    ["POST", "//hooks/git", 404, "Not found. Send webhooks to POST /hooks/git.\n", "wrong-path"],
   ])("%s %s -> %s", async (...[method, path, status, text, outcome]) => {
     const headers = githubHeaders(HOOK_SECRET, "");
     const answer = await sendHook(bench.port, { method, path, headers });
@@ -38,7 +38,7 @@ describe("a request that is no hook", () => {
     const body = Buffer.alloc(MIB + 1);
     const headers = githubHeaders(HOOK_SECRET, body);
     const answer = await sendHook(bench.port, { body, headers });
-    expect([answer.status, answer.body]).toEqual([413, "A hook is at most 1 MiB.\n"]);
+    expect([answer.status, answer.body]).toEqual([413, "The request body is larger than 1 MiB.\n"]);
     expect([bench.rung, bench.outcomes]).toEqual([[], ["too-large"]]);
   });
 

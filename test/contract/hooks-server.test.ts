@@ -58,7 +58,7 @@ describe("a hook that is signed with the secret", () => {
     const answer = await sendHook(bench.port, { body, headers });
     expect([answer.status, answer.body]).toEqual([
       202,
-      "The stacks of this repository look now.\n",
+      "Sync triggered for the stacks that use this repository.\n",
     ]);
     expect(bench.rung).toEqual([
       [
@@ -98,9 +98,9 @@ describe("a hook that is signed with the secret", () => {
     const headers = githubHeaders(HOOK_SECRET, body);
     const answer = await sendHook(bench.port, { body, headers });
     await sendHook(bench.port, { body, headers });
-    expect([answer.status, answer.body]).toEqual([202, "No stack follows this repository.\n"]);
+    expect([answer.status, answer.body]).toEqual([202, "No stack uses this repository.\n"]);
     expect(bench.logged).toEqual([
-      'a hook names a repository that no stack follows {"repository":"https://(credentials)@git.example/x\\\\u202e","from":"127.0.0.1"}',
+      'webhook ignored: no stack uses its repository; check source.url {"repository":"https://(credentials)@git.example/x\\\\u202e","from":"127.0.0.1"}',
     ]);
     expect(bench.outcomes).toEqual(["no-stack", "no-stack"]);
   });
@@ -158,10 +158,7 @@ describe("a hook that is not", () => {
     ["the HMAC as a token", gitlabHeaders(hmacOf(HOOK_SECRET, "{}")), "forged"],
   ])("%s: 401 without a word of why", async (_, headers, outcome) => {
     const answer = await sendHook(bench.port, { body: "{}", headers });
-    expect([answer.status, answer.body]).toEqual([
-      401,
-      "Not signed with the secret of this agent.\n",
-    ]);
+    expect([answer.status, answer.body]).toEqual([401, "Missing or invalid webhook signature.\n"]);
     expect([bench.rung, bench.outcomes]).toEqual([[], [outcome]]);
   });
 
@@ -172,7 +169,7 @@ describe("a hook that is not", () => {
       await sendHook(bench.port, { headers });
     }
     expect(bench.logged).toEqual([
-      'a hook was refused: its signature is not of the secret in agent.hooks {"from":"127.0.0.1"}',
+      'webhook rejected: its signature does not match the secret in agent.hooks {"from":"127.0.0.1"}',
     ]);
     bench.nowMs = 60_000;
     await sendHook(bench.port, { headers });
@@ -210,7 +207,7 @@ describe("the secret", () => {
   ] as const)("that is %s opens to nobody, and is told at the start", async (_, secret, words) => {
     const { port, folder, rung, logged } = await openHookBench(secret);
     expect(logged).toEqual([
-      `hooks are refused {"why":"the hook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
+      `rejecting all webhooks {"why":"the hook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
     ]);
     const answers = [
       await sendHook(port, { headers: gitlabHeaders(" ") }),

@@ -136,7 +136,7 @@ describe("/events", () => {
     expect([refused.status, refused.headers["retry-after"], refused.body]).toEqual([
       503,
       "10",
-      "Too many have this page open; close one of them.\n",
+      "Too many open connections to this page. Close another tab and retry.\n",
     ]);
     expect((await ask(port, "/")).status).toBe(200);
     streams[0]?.close();

@@ -53,9 +53,9 @@ describe("the probes", () => {
     ["GET", "/readyz", false, 503, "not ready\n"],
     ["GET", "/readyz?verbose", true, 200, "ok\n"],
     ["GET", "/metrics", true, 200, "lockstep_passes_total 1\n"],
-    ["GET", "/", true, 404, "There is /healthz, /readyz and /metrics.\n"],
-    ["POST", "/healthz", true, 405, "Only GET and HEAD are answered here.\n"],
-    ["DELETE", "/metrics", true, 405, "Only GET and HEAD are answered here.\n"],
+    ["GET", "/", true, 404, "Not found. Available paths: /healthz, /readyz and /metrics.\n"],
+    ["POST", "/healthz", true, 405, "Method not allowed. Use GET or HEAD.\n"],
+    ["DELETE", "/metrics", true, 405, "Method not allowed. Use GET or HEAD.\n"],
   ] as const)("%s %s (ready: %s) -> %s", async (...[method, path, isReady, status, body]) => {
     const answer = await ask(await probes(isReady), path, { method });
     expect([answer.status, answer.body]).toEqual([status, body]);
@@ -100,7 +100,10 @@ describe("the page", () => {
     "//evil.example/",
   ])("%s is not there", async (path) => {
     const answer = await ask(await page(), path);
-    expect([answer.status, answer.body]).toEqual([404, "There is /, /events and /status.json.\n"]);
+    expect([answer.status, answer.body]).toEqual([
+      404,
+      "Not found. Available paths: /, /events and /status.json.\n",
+    ]);
   });
 
   test.each([
@@ -136,7 +139,7 @@ describe("an address that cannot be listened on", () => {
     ).rejects.toMatchObject({
       name: "ListenError",
       code: "port-in-use",
-      message: `Cannot listen on 127.0.0.1:${port}: another process listens there; set another agent.page in the config.`,
+      message: `Cannot listen on 127.0.0.1:${port}: the address is already in use; change agent.page in the configuration.`,
     });
   });
 

@@ -59,7 +59,7 @@ export function followEvents({ knownId, connection, onFrame, onBeat }: EventOpti
     if (silentMs < (isBroken ? PATIENCE_MS : SILENCE_MS)) return;
     tell(connection, {
       state: "lost",
-      text: `Connection lost; this is how it was at ${clock(heardAtMs)}. Trying again.`,
+      text: `Connection lost; showing the status as of ${clock(heardAtMs)}. Reconnecting.`,
     });
     // A connection that is open and silent never ends by itself.
     if (!isBroken && silentMs > SILENCE_MS * 2) open();

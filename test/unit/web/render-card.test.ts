@@ -50,7 +50,7 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
     ],
   ],
   [{ phase: "Pending" }, ["moving", "web Pending Deployment in shop"]],
-  [{ phase: "Pruning" }, ["moving", "web Being deleted Deployment in shop"]],
+  [{ phase: "Pruning" }, ["moving", "web Pruning Deployment in shop"]],
   [
     { phase: "ApplyingChanges", version: UPGRADE },
     ["moving", "web Rolling out Deployment in shop runs 8.19.2, Git says 9.1.0"],
@@ -148,11 +148,11 @@ test("an open card names the whole id, the commit, and the edges on both sides",
       "StatefulSet.apps/shop/db",
       "Phase",
       "Ready",
-      "Applied at",
+      "Applied commit",
       "1a2b3c4",
-      "Comes after",
+      "Depends on",
       "nothing",
-      "Comes before",
+      "Required by",
       "Deployment/shop/web ready · annotation:lockstep.dev/after",
     ],
     [
@@ -160,12 +160,12 @@ test("an open card names the whole id, the commit, and the edges on both sides",
       "Deployment.apps/shop/web",
       "Phase",
       "Ready",
-      "Applied at",
+      "Applied commit",
       "never",
-      "Comes after",
+      "Depends on",
       "StatefulSet/shop/db ready · annotation:lockstep.dev/after",
       "Secret/shop/gone exists · association:spec.secret",
-      "Comes before",
+      "Required by",
       "nothing",
     ],
   ]);
@@ -186,12 +186,13 @@ test("a hub names a dozen of its edges and counts the rest", () => {
   ]);
 });
 
-test("the page's own word for a phase has the phase's name as its title", () => {
+test("a card shows the same phase name in its summary and its details", () => {
   const phases = ["DelayingChanges", "ApplyingChanges", "Pruning", "Ready"] as const;
-  const titles = phases.map((phase) => {
+  const names = phases.map((phase) => {
     const object = objectStatus(WEB, { phase });
     const card = renderCard(object, openScene(pageStack(stackStatus({ objects: [object] }))));
-    return withClass(card, "card-phase").map(({ attributes }) => attributes["title"]);
+    const lines = pageLines(card);
+    return [...withClass(card, "card-phase").flatMap(pageLines), lines[lines.indexOf("Phase") + 1]];
   });
-  expect(titles).toEqual(phases.map((phase) => [phase]));
+  expect(names).toEqual(["Held", "Rolling out", "Pruning", "Ready"].map((name) => [name, name]));
 });

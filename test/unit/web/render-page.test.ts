@@ -24,7 +24,7 @@ function shop(written: Partial<StackStatus>): PageDocument {
 test.each([
   ["no stacks", emptyPage(), "No stacks"],
   ["one stack", heldPage(), "elastic: 1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held"],
-  ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 in trouble"],
+  ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
 ])("the summary of %s", (_, document, text) => {
   expect(summarizePage(document)).toBe(text);
   expect(lines(document, "unseen")[0]).toBe(text);
@@ -39,9 +39,9 @@ describe("the head of a stack", () => {
       "1a2b3c4",
       "Source",
       "https://git.example/team/stack, branch main",
-      "Writes since the start",
+      "Writes since startup",
       "0",
-      "Looked at",
+      "Last checked",
       "4s ago",
     ]);
   });
@@ -58,7 +58,7 @@ describe("the head of a stack", () => {
       }),
     );
     const text = lines(document, "stack-head").join(" ");
-    expect(text).toContain("Newest fffffff (not in force)");
+    expect(text).toContain("Latest fffffff (not active)");
     expect(text).toContain("Mode observe (nothing is written)");
     expect(text).toContain("../repo, branch main, deploy");
   });
@@ -66,20 +66,20 @@ describe("the head of a stack", () => {
 
 test("every stack without objects says what to do", () => {
   expect(lines(newStacksPage(), "empty")).toEqual([
-    "First look",
-    "Lockstep reads branch main of https://git.example/team/stack and lists what is in the cluster. The objects appear here as soon as both have answered.",
+    "Loading",
+    "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
     "No objects",
-    "Commit 1a2b3c4 has no manifest. Add a YAML file, commit it and push it to branch main; it is applied at once.",
-    "Nothing is in force yet",
-    "The newest commit is not applied because of the problems above. Push a corrected one; it is taken at once.",
+    "Commit 1a2b3c4 has no manifests. Add a YAML file, commit it and push it to branch main; Lockstep applies it automatically.",
+    "No active revision yet",
+    "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
   ]);
 });
 
 test("what is to mend comes first, in the words of the terminal", () => {
   expect(lines(stalledPage(), "faults")).toEqual([
-    "3 things to mend",
-    'Refused Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); give the account this permission',
-    "Problem elastic/beat.yaml:9:3: unknown key replica; did you mean replicas?",
+    "3 errors to fix",
+    'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); give the account this permission',
+    "Invalid elastic/beat.yaml:9:3: unknown key replica; did you mean replicas?",
     "Cycle Agent/elastic/fleet waits for Beat/elastic/logs waits for Agent/elastic/fleet",
   ]);
 });
@@ -130,8 +130,8 @@ describe("tiers", () => {
     );
     expect(titles).toEqual([
       "Stalled",
-      "DelayingChanges",
-      "Pending, ApplyingChanges, Pruning",
+      "Held",
+      "Pending, Rolling out, Pruning",
       "Ready, Done, Skipped",
     ]);
   });
@@ -147,22 +147,22 @@ describe("tiers", () => {
       withClass(page, "card").filter((each) => each.attributes["data-group"] === "moving"),
     ).toHaveLength(100);
     expect(withClass(page, "card")).toHaveLength(2000);
-    expect(pageLines(page)).toContain("500 objects more are in status.json");
+    expect(pageLines(page)).toContain("500 objects not shown; see status.json");
   });
 });
 
 test("drift says who, what, when, how sure that is, and what was done", () => {
   expect(lines(driftPage(), "entries")).toEqual([
     "Deployment/elastic/web: kubectl-edit changed spec.replicas from 3 to 5",
-    "not reverted yet 42s ago Update as the object's managed fields say",
+    "not reverted yet 42s ago Update according to managedFields",
     'ConfigMap/elastic/settings: k9s changed data.mode from "calm" to "loud"',
-    "reverted 13m ago Update as the object's managed fields say",
+    "reverted 13m ago Update according to managedFields",
     'Kibana/elastic/kb: kubectl-client-side-apply added spec.podTemplate.spec.tolerations: [{"key":"spot","operator":"Exists"}]',
-    "reverted 2h1m ago Update as the object's managed fields say",
+    "reverted 2h1m ago Update according to managedFields",
     "Secret/elastic/users: somebody deleted it",
-    "reverted nothing recorded who it was",
+    "reverted field manager unknown",
     'Deployment/elastic/web: argocd changed spec.strategy.type from "Recreate" to "RollingUpdate"',
-    "ignored by a rule 1d ago Update as the object's managed fields say",
+    "ignored by a rule 1d ago Update according to managedFields",
     "restarted 1 consumer because Secret/elastic/users changed, 3m ago: Deployment/elastic/web",
     "ConfigMap/elastic/old-settings: no longer in Git, stays: pruning is not built yet",
     "elastic/web.yaml:12:5 the autoscaler of this Deployment owns replicas; leave them out",
@@ -196,14 +196,16 @@ describe("what was reverted", () => {
     ]);
     expect(withClass(page, "count").map((each) => pageLines(each)[0])).toContain("9");
     expect(pageLines(page)).toContain(
-      "What was reverted stays in this list until 100 newer differences have come; a status that is too long for the cluster is kept without it, and a restart forgets it.",
+      "Reverted drift stays in this list until 100 newer entries replace it. If the status is too large for the state ConfigMap, this history is not stored and is lost on restart.",
     );
   });
 
   test("up to five is not folded; without any nothing is said of it", () => {
     const few = renderPage(shop({ drift: [now, ...before.slice(0, 5)] }));
     expect(withClass(few, "older")).toEqual([]);
-    expect(JSON.stringify(renderPage(shop({ drift: [now] })))).not.toContain("What was reverted");
+    expect(JSON.stringify(renderPage(shop({ drift: [now] })))).not.toContain(
+      "Reverted drift stays",
+    );
   });
 
   test("shows when a removal was seen: the cluster records no time of it", () => {
@@ -214,7 +216,7 @@ describe("what was reverted", () => {
 
 test("a fight names the opponents, and how reverts go on", () => {
   expect(lines(fightPage(), "entries").slice(2)).toEqual([
-    "Deployment/elastic/web: k9s and kubectl-scale took spec.replicas 7 times",
+    "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: reverts go on, more slowly last 12s ago first 8m ago",
   ]);
   const told = { id: "ConfigMap/shop/a", count: 3, first: ago(480), last: ago(12) };
@@ -224,11 +226,11 @@ test("a fight names the opponents, and how reverts go on", () => {
     { ...told, path: "/data/x", managers: ["k9s"], contested: false },
   ];
   expect(lines(shop({ fights }), "entries")).toEqual([
-    "ConfigMap/shop/a: k9s took data 3 times",
+    "ConfigMap/shop/a: k9s changed data 3 times",
     "Contested: its reverts are stopped until it is left alone last 12s ago first 8m ago",
-    "ConfigMap/shop/a: somebody took the whole object 3 times",
-    "Contested: reverts go on, more slowly next 2026-01-01T00:00:00Z last 12s ago first 8m ago",
-    "ConfigMap/shop/a: k9s took data.x 3 times",
+    "ConfigMap/shop/a: an unknown manager changed the whole object 3 times",
+    "Contested: reverts go on, more slowly next revert 2026-01-01T00:00:00Z last 12s ago first 8m ago",
+    "ConfigMap/shop/a: k9s changed data.x 3 times",
     "not contested now last 12s ago first 8m ago",
   ]);
 });
@@ -251,13 +253,13 @@ test("the history says what each pass did, and how many had nothing to say", () 
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")] });
   expect(lines(pageOf(pageStack(status, { passes })), "pass-list")).toEqual([
     "in sync",
-    "5s ago 1a2b3c4 took 84 ms then 12 passes without news",
-    "2 applied, 1 reverted, 1 refused, 3 held",
+    "5s ago 1a2b3c4 took 84 ms then 12 passes without changes",
+    "2 applied, 1 reverted, 1 failed, 3 held",
     "1m ago 1a2b3c4 took 1.8 s",
     "2 objects",
     "ConfigMap/shop/a created",
-    "Secret/shop/b was written by somebody else at the same moment",
+    "Secret/shop/b conflicted with a concurrent write",
     "nothing written",
-    "1m ago 1a2b3c4 took 84 ms then 1 pass without news",
+    "1m ago 1a2b3c4 took 84 ms then 1 pass without changes",
   ]);
 });
