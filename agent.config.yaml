@@ -1,19 +1,20 @@
-# The configuration of `npm start`. The same file with another `cluster.connect` and `source.url` is
-# the configuration for production; README.md lists every key.
+# yaml-language-server: $schema=docs/reference/configuration.schema.json
+# Used by `npm start`. For a real cluster, change `cluster.connect` and `source.url`.
+# docs/reference/configuration.md lists every key.
 cluster:
-  name: demo # names the report's folder and branch
-  # A small cluster in this process, for trying: its state lies in workDir, its kubeconfig is .lockstep/kubeconfig.
+  name: demo # used in the report's branch and folder names
+  # A simulated cluster inside this process. Its state and kubeconfig are in workDir.
   connect: embedded # or kubeconfig, or in-cluster
 agent:
-  namespace: lockstep-system # made when it is missing
+  namespace: lockstep-system # created if missing
   workDir: .lockstep
   page: 127.0.0.1:8080
   probes: 127.0.0.1:8081
 stacks:
   - name: example
     source:
-      url: .lockstep/repository # made from manifests-example by the first start
+      url: .lockstep/repository # created from manifests-example on the first start
       branch: main
-    namespace: default # for namespaced objects that name none
-    # Pods restart when a Secret or ConfigMap changes that has the label lockstep.dev/watched-by: lockstep.
+    namespace: default # for objects that specify none
+    # Pods restart when a Secret or ConfigMap labelled lockstep.dev/watched-by: lockstep changes.
     # secrets: { watch: labelled, window: 5s, rollAtOnce: 3 } # or watch: all, or off

@@ -1,7 +1,6 @@
-# What the agent needs beside ../agent/rbac.yaml for a stack with Elastic kinds in the namespace
-# "elastic": the same three parts, with the kinds of the stack. Apply it after ../agent/.
-# No Secret is read for it: what the operator runs the operator restarts. A stack that has Deployments as well
-# needs lockstep-sources of ../agent/rbac.yaml in its namespace, too.
+# Additional permissions for a stack of Elastic resources in the namespace "elastic". Apply ../agent/ first.
+# No Secret access is needed, because the operator restarts its own pods. If the stack also has
+# Deployments to restart, copy the Role lockstep-sources from ../agent/rbac.yaml into its namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -13,7 +12,7 @@ rules:
       - apm.k8s.elastic.co
     resources: ["elasticsearches", "kibanas", "apmservers"]
     verbs: ["get", "list", "watch"]
-  - apiGroups: # they may refer to the kinds above: a version goes down only below those that depend on it
+  - apiGroups: # possible dependents, which are checked before a downgrade
       - agent.k8s.elastic.co
       - beat.k8s.elastic.co
       - enterprisesearch.k8s.elastic.co
@@ -51,7 +50,7 @@ rules:
       - kibana.k8s.elastic.co
       - apm.k8s.elastic.co
     resources: ["elasticsearches", "kibanas", "apmservers"]
-    verbs: ["create", "patch"] # no "delete": with an Elasticsearch its data goes
+    verbs: ["create", "patch"] # no "delete": deleting an Elasticsearch deletes its data
   - apiGroups: [""]
     resources: ["events"]
     verbs: ["create", "patch"]
@@ -70,7 +69,7 @@ subjects:
     name: lockstep
     namespace: lockstep-system
 ---
-# The stack of install.yaml is "shop"; one that is named "elastic" has these objects of its own.
+# The state ConfigMap and Lease of a stack named "elastic".
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

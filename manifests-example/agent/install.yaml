@@ -1,5 +1,5 @@
-# The agent inside the cluster that it keeps in sync. Put your repository into the ConfigMap below and
-# an image that you have built into the Deployment, then:
+# Runs Lockstep in the cluster (see docs/install.md). Set your repository in the ConfigMap and your
+# image in the Deployment, adapt rbac.yaml, then run:
 #   kubectl apply --server-side -f manifests-example/agent/
 apiVersion: v1
 kind: Namespace

@@ -1,11 +1,9 @@
-# What the agent may do, for the stack "shop" of install.yaml. No rule has a wildcard: a stack with
-# other kinds needs them in lockstep-read and in lockstep-write, as ../agent-elastic/rbac.yaml shows.
+# Permissions for the stack "shop" in install.yaml. There are no wildcards: add any other kinds to
+# lockstep-read and lockstep-write, or in separate roles like ../agent-elastic/rbac.yaml.
 #
-# Read, in the whole cluster: the agent finds its objects by their label, wherever they are, so it
-# lists each kind of its stacks over all namespaces. Secrets are left out on purpose: RBAC cannot
-# narrow a list by label, so the rule that lets the agent see the Secrets of one stack shows it
-# those of all. Add "secrets" here and below only for a stack that has Secrets in Git. Restarts need
-# no more than lockstep-sources, at the end.
+# Read access is cluster-wide, because the agent lists its objects by label across all namespaces.
+# RBAC cannot limit a list by label, so adding "secrets" exposes every Secret in the cluster. Add it
+# only for a stack that contains Secrets. Restarts need only the Role lockstep-sources below.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -18,7 +16,7 @@ rules:
       - services
       - serviceaccounts
       - persistentvolumeclaims
-      - pods # the versions that run
+      - pods # to read running versions
     verbs: ["get", "list", "watch"]
   - apiGroups: ["apps"]
     resources: ["deployments", "statefulsets", "daemonsets", "replicasets"]
@@ -27,10 +25,10 @@ rules:
     resources: ["jobs", "cronjobs"]
     verbs: ["get", "list", "watch"]
   - apiGroups: ["autoscaling"]
-    resources: ["horizontalpodautoscalers"] # also those that are not in Git: whose replicas they set
+    resources: ["horizontalpodautoscalers"] # to find autoscaled workloads
     verbs: ["get", "list", "watch"]
   - apiGroups: ["keda.sh"]
-    resources: ["scaledobjects"] # the same, where KEDA is installed
+    resources: ["scaledobjects"] # likewise, if KEDA is installed
     verbs: ["list", "watch"]
   - apiGroups: ["networking.k8s.io"]
     resources: ["ingresses", "networkpolicies"]
@@ -39,10 +37,10 @@ rules:
     resources: ["poddisruptionbudgets"]
     verbs: ["get", "list", "watch"]
   - apiGroups: ["apiextensions.k8s.io"]
-    resources: ["customresourcedefinitions"] # whether a kind says which generation it has observed
+    resources: ["customresourcedefinitions"] # to see if a kind reports observedGeneration
     verbs: ["get", "list", "watch"]
   - apiGroups: ["apiregistration.k8s.io"]
-    resources: ["apiservices"] # whether a kind that is not served has a server that is down
+    resources: ["apiservices"] # to tell an unavailable API from a removed one
     verbs: ["list"]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -58,10 +56,9 @@ subjects:
     name: lockstep
     namespace: lockstep-system
 ---
-# The agent's own objects: for each stack a ConfigMap and a Lease named lockstep-<stack>. The
-# ConfigMap with the agent's configuration is not among them. "delete" is for `lockstep release shop`,
-# which takes both away. After a rename of a stack the agent needs "get" and "delete" of the ConfigMap
-# of its earlier name, too, until that is gone, and `release` of its Lease of that name.
+# Each stack has a state ConfigMap and a Lease named lockstep-<stack>. The agent cannot change its own
+# configuration. "delete" is for `lockstep release shop`. After renaming a stack, also allow "get" and
+# "delete" on the old ConfigMap until it is gone, and "delete" on the old Lease.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -79,8 +76,8 @@ rules:
     resources: ["leases"]
     resourceNames: ["lockstep-shop"]
     verbs: ["delete"]
-  # The keys with which contents of Secrets and ConfigMaps are told apart, made once. RBAC cannot narrow
-  # "create" by name: without that rule somebody else makes the Secret (README.md says how).
+  # Digest keys for restarts. RBAC cannot limit "create" by name; to drop that rule, create the Secret
+  # yourself (see docs/concepts/restarts.md).
   - apiGroups: [""]
     resources: ["secrets"]
     resourceNames: ["lockstep-digest-keys"]
@@ -103,9 +100,8 @@ subjects:
     name: lockstep
     namespace: lockstep-system
 ---
-# What a stack may write in a namespace where this role is bound. "create" and
-# "patch" are what server-side apply needs, "delete" is for what Git drops: without it an object stays
-# and the status says why. Claims hold data and are never deleted unless prune.protected names them.
+# Write access in each namespace where this role is bound. Server-side apply needs "create" and
+# "patch"; pruning needs "delete". To prune claims, add "delete" and list the kind in prune.protected.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -136,8 +132,8 @@ rules:
     resources: ["events"]
     verbs: ["create", "patch"]
 ---
-# The namespaces of the stack: they must be there before the agent can be given rights in them. The
-# agent takes Namespace/shop over from here, because the stack has it in Git.
+# The namespace must exist before roles can be bound in it. It is also in Git, so the first sync
+# takes it over.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -157,10 +153,9 @@ subjects:
     name: lockstep
     namespace: lockstep-system
 ---
-# The choice: whether pods restart when a Secret changes that has the label lockstep.dev/watched-by: lockstep.
-# For that the agent reads the Secrets of the namespaces whose workloads use them, all of each, because RBAC
-# cannot narrow by label. Without this Role ConfigMaps alone restart pods, and the status says so; take the rules
-# about secrets out of lockstep-own as well, and set secrets.watch: off, for an agent that reads no Secret at all.
+# Optional: restarts pods when a watched Secret changes. This lets the agent read every Secret in the
+# namespace. Without it, only ConfigMaps cause restarts. For no Secret access at all, also remove the
+# Secret rules from lockstep-own and set secrets.watch: off.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -185,7 +180,7 @@ subjects:
     name: lockstep
     namespace: lockstep-system
 ---
-# Namespace/shop itself is in Git: the agent may change this one and create none.
+# Namespace/shop is in Git. The agent may update it, but cannot create namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

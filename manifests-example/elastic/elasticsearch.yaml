@@ -1,4 +1,4 @@
-# Tier 1: everything else of this folder waits for the version that this one reports.
+# Kibana and APM Server wait until Elasticsearch reports their version.
 apiVersion: elasticsearch.k8s.elastic.co/v1
 kind: Elasticsearch
 metadata:

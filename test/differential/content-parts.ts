@@ -17,7 +17,7 @@ export function metadataParts(): fc.Arbitrary<JsonObject> {
     .map(withoutNone);
 }
 
-/** Labels and finalizers without nulls and empty ones: see the README of the embedded cluster, CRDs. */
+/** Labels and finalizers without nulls and empty ones: see docs/development/embedded-cluster.md, CRDs. */
 export function plainMetadata(): fc.Arbitrary<JsonObject> {
   return fc
     .record({

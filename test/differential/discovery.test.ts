@@ -15,7 +15,7 @@ import { typeFacts } from "./type-facts.ts";
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];
 const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
-/** Subresources for programs in containers, and what is of no use without them; see the README of the embedded cluster. */
+/** Subresources for programs in containers, and what is of no use without them; see docs/development/embedded-cluster.md. */
 const NOT_SERVED =
   /^(componentstatuses|ipaddresses|servicecidrs|volumeattributesclasses)|\/(attach|ephemeralcontainers|exec|log|portforward|proxy|resize)$/;
 

@@ -16,7 +16,7 @@ import { type Scenario, scenario } from "./scenario.ts";
 import { serveWidgets } from "./serve-widgets.ts";
 import { objectOf, TEXT } from "./widget-schema.ts";
 
-const README = join(import.meta.dirname, "../../src/embedded/README.md");
+const PAGE = join(import.meta.dirname, "../../docs/development/embedded-cluster.md");
 const EVENT = {
   involvedObject: { kind: "Pod", name: "p", namespace: "$ns" },
   reason: "R",
@@ -24,10 +24,7 @@ const EVENT = {
 };
 const STATUS = { subresources: { status: {} } };
 
-/**
- * What the embedded cluster does otherwise, by the rows of its README. One that is red here was mended: take it out, here and
- * there.
- */
+/** Examples for the rows of the page. If one fails, the difference is gone: remove it here and there. */
 const KNOWN: readonly Scenario[] = [
   scenario("admission: limit ranges are not applied to pods", async (to) => {
     const limits = [{ type: "Container", default: { cpu: "1" } }];
@@ -144,6 +141,6 @@ describeBoth("known differences", (servers) => {
     const { real, embedded } = await playOnBoth({ title: `known: ${title}`, play }, servers());
     expect(embedded).not.toEqual(real);
     const [part = ""] = title.split(":");
-    expect(await readFile(README, "utf8")).toMatch(new RegExp(`^\\| ${part} +\\|`, "m"));
+    expect(await readFile(PAGE, "utf8")).toMatch(new RegExp(`^\\| ${part} +\\|`, "m"));
   });
 });

@@ -1,6 +1,6 @@
 import { isJsonList, isJsonObject, type Json } from "../../src/core/object/json.ts";
 
-/** Prose, Go's zero values and what the embedded cluster does not tell; see its README. */
+/** Prose, Go's zero values and what the embedded cluster does not tell; see docs/development/embedded-cluster.md. */
 const LEFT_OUT: readonly string[] = [
   "description",
   "default",

@@ -4,7 +4,7 @@ import type { Target } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
 
 /**
- * The digest of an object under the key `k1` of a ring, as the README describes it, written a second time: HMAC-SHA-256 over kind, type,
+ * The digest of an object under the key `k1` of a ring, implemented independently: HMAC-SHA-256 over kind, type,
  * the number of entries, each key and value, and the same for bytes; each part with its length before it in four bytes.
  */
 export async function contentDigest(ring: Target, source: JsonObject): Promise<string> {

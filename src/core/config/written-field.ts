@@ -40,6 +40,7 @@ export function text<Value>(
 export function wholeNumber(range: { readonly min: number; readonly max: number }): z.ZodNumber {
   return z
     .number()
+    .meta({ type: "integer", minimum: range.min, maximum: range.max })
     .refine((value) => Number.isInteger(value) && value >= range.min && value <= range.max, {
       message: "is out of range",
       params: { expected: `an integer from ${range.min} to ${range.max}` },
