@@ -6,11 +6,20 @@ const RETRY = {
   "timed-out": "after-wait",
   "not-found": "after-change",
   "no-such-branch": "after-change",
+  "no-such-tag": "after-change",
+  /** The SSH server's host key is unknown, changed or revoked. Nothing is known about the repository meanwhile. */
+  "host-key-rejected": "after-wait",
+  /** `source.verify` is set, and the commit has no valid signature by a trusted key. */
+  "unverified-commit": "after-change",
+  /** The signature could not be checked, so the commit is neither trusted nor rejected. */
+  "cannot-verify": "after-wait",
+  /** ssh, ssh-keygen or gpgv is not installed. */
+  "program-missing": "after-wait",
   unauthorized: "after-change",
   forbidden: "after-change",
   /** The answer or a file is over a limit. */
   "too-large": "after-change",
-  /** Something that we do not read: SHA-256 repository, ssh without the git program. */
+  /** Something that we do not read: SHA-256 repository. */
   unsupported: "after-change",
   /** A commit that the remote no longer gives out. */
   "lost-commit": "after-change",

@@ -21,10 +21,11 @@ test("after many pushes a branch that is not there is none, and no incomplete pa
   const { caFile } = world.server;
   const clone = openRemoteClone(
     { url, branch: "main", path: ".", username: undefined, ...NO_TOKEN, caFile },
-    { url, branch: BRANCH },
+    { url, ref: { branch: BRANCH } },
     {
       workDir: join(world.root, "pushes"),
       configFolder: world.root,
+      searchPath: "",
       token: undefined,
       httpsProxy: undefined,
       noProxy: undefined,

@@ -1,4 +1,5 @@
 import type { HttpClient } from "isomorphic-git";
+import { bodyFrom, bytesOf } from "./transport/transport.ts";
 
 const LENGTH_DIGITS = 4;
 
@@ -11,9 +12,7 @@ export function advertiseHead(client: HttpClient, branch: string): HttpClient {
     async request(asked) {
       const response = await client.request(asked);
       if (asked.method !== "GET" || response.body === undefined) return response;
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of response.body) chunks.push(chunk);
-      return { ...response, body: once(addHead(Buffer.concat(chunks), branch)) };
+      return { ...response, body: bodyFrom([addHead(await bytesOf(response.body), branch)]) };
     },
   };
 }
@@ -42,8 +41,4 @@ function addHead(advertisement: Buffer, branch: string): Buffer {
 function lengthAt(buffer: Buffer, at: number): number {
   const length = Number.parseInt(buffer.toString("latin1", at, at + LENGTH_DIGITS), 16);
   return Number.isNaN(length) ? 0 : length;
-}
-
-async function* once(bytes: Buffer): AsyncIterableIterator<Uint8Array> {
-  yield await Promise.resolve(bytes);
 }

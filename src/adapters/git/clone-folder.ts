@@ -11,6 +11,14 @@ export async function countPacks(gitdir: string): Promise<number> {
   return (await readdir(folder)).filter((name) => name.endsWith(".idx")).length;
 }
 
+/** The size of the largest pack, which is about what a new shallow clone would download. */
+export async function largestPackBytes(gitdir: string): Promise<number> {
+  const folder = join(gitdir, "objects/pack");
+  const packs = (await readdir(folder)).filter((name) => name.endsWith(".pack"));
+  const sizes = packs.map(async (name) => (await stat(join(folder, name))).size);
+  return Math.max(0, ...(await Promise.all(sizes)));
+}
+
 /** Removes what a crash left of an unfinished clone beside this one. */
 export async function removeAbandoned(gitdir: string): Promise<void> {
   const parent = dirname(gitdir);
@@ -26,7 +34,9 @@ export async function removeAbandoned(gitdir: string): Promise<void> {
 }
 
 async function isAbandoned(path: string): Promise<boolean> {
-  return (await stat(path)).mtimeMs < Date.now() - ABANDONED_AFTER_MS;
+  // Its owner may have removed it since it was listed.
+  const found = await stat(path).catch(() => undefined);
+  return found !== undefined && found.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
 }
 
 /** Whether the clone was begun. */

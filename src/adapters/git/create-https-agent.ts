@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { rootCertificates } from "node:tls";
 import { type Dispatcher, EnvHttpProxyAgent } from "undici";
 
@@ -17,7 +18,7 @@ export function createHttpsAgent({
   noProxy = "",
   connectTimeoutMs,
 }: HttpsAccess): Dispatcher {
-  const trust = ca === undefined ? {} : { ca: [...rootCertificates, ca] };
+  const trust = ca === undefined ? {} : { ca: [...rootCertificates, ...extraCertificates(), ca] };
   return new EnvHttpProxyAgent({
     // An empty text keeps the agent from looking into the environment itself.
     httpProxy: "",
@@ -27,4 +28,16 @@ export function createHttpsAgent({
     connect: { timeout: connectTimeoutMs, ...trust },
     requestTls: { timeout: connectTimeoutMs, ...trust },
   });
+}
+
+/** Passing `ca` replaces all that Node trusts, and `rootCertificates` leaves these out. */
+function extraCertificates(): readonly string[] {
+  // oxlint-disable-next-line node/no-process-env -- Node's own setting, which Node 20 has no API to read back
+  const path = process.env["NODE_EXTRA_CA_CERTS"];
+  try {
+    return path === undefined ? [] : [readFileSync(path, "utf8")];
+  } catch {
+    // Node has already warned about the file at start-up, and ignores it too.
+    return [];
+  }
 }

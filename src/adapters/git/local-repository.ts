@@ -1,23 +1,25 @@
-import { readdir } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename } from "node:path";
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
+import type { SourceRef } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { BuiltKustomization, Relation, SourcePort } from "../../ports/source-port.ts";
 import type { Kustomize } from "../files/kustomize.ts";
 import { CommitReader } from "./commit-reader.ts";
 import { findGitdir } from "./find-gitdir.ts";
-import { missingBranch } from "./list-remote-refs.ts";
 import { DamagedStoreError, ObjectStore } from "./object-store.ts";
-import { readPackedRefs, readRef } from "./read-ref.ts";
+import { listLocalRefs } from "./read-ref.ts";
 import { RefWatcher } from "./ref-watcher.ts";
+import { findRef, missingRef, peelRef } from "./refs.ts";
 import { relateCommits } from "./relate-commits.ts";
 import { isUnmade } from "./seed-repository.ts";
+import type { CommitVerifier } from "./signing/commit-verifier.ts";
 
 /** What a local repository is made of. */
 interface LocalSource {
   readonly folder: string;
-  readonly branch: string;
+  readonly ref: SourceRef;
+  readonly verifier: CommitVerifier | undefined;
   readonly path: string;
   readonly kustomize: Kustomize;
   readonly clock: ClockPort;
@@ -30,9 +32,7 @@ interface Opened {
   readonly reader: CommitReader;
 }
 
-const HEADS = "refs/heads/";
-
-/** A branch of a repository in a folder, bare or not, read in place: no clone, no work tree, no network. */
+/** A repository in a folder, bare or not, read in place: no clone, no work tree, no network. */
 export class LocalRepository implements SourcePort {
   readonly #source: LocalSource;
   #opened: Opened | undefined;
@@ -43,12 +43,16 @@ export class LocalRepository implements SourcePort {
   }
 
   async findTip(): Promise<string> {
-    const { branch, folder } = this.#source;
+    const { ref, folder } = this.#source;
     const { store } = await this.#open();
-    const tip = await readRef(store.gitdir, `${HEADS}${branch}`);
+    let tip = ref.commit;
     if (tip === undefined) {
-      throw missingBranch({ where: folder, branch, existing: await listBranches(store.gitdir) });
+      const list = listLocalRefs.bind(undefined, store.gitdir);
+      const found = await findRef(ref, list);
+      if (found === undefined) throw await missingRef(folder, ref, list);
+      tip = await this.#reading(undefined, async () => await peelRef(store, found));
     }
+    if (this.#source.verifier !== undefined) await this.readCommit(tip);
     return tip;
   }
 
@@ -94,8 +98,8 @@ export class LocalRepository implements SourcePort {
   }
 
   watch(onChange: () => void): () => void {
-    const { folder, branch, clock } = this.#source;
-    const watcher = new RefWatcher({ folder, ref: `${HEADS}${branch}`, clock, onChange });
+    const { folder, ref, clock } = this.#source;
+    const watcher = new RefWatcher({ folder, ref, clock, onChange });
     this.#watchers.add(watcher);
     return () => {
       this.#watchers.delete(watcher);
@@ -131,14 +135,19 @@ export class LocalRepository implements SourcePort {
     commit: string | undefined,
     work: (reader: CommitReader) => Promise<Result>,
   ): Promise<Result> {
-    const { reader } = this.#opened ?? (await this.#open());
-    try {
+    const { reader, store } = this.#opened ?? (await this.#open());
+    const { verifier } = this.#source;
+    async function attempt(): Promise<Result> {
+      if (commit !== undefined) await verifier?.verify(store, commit);
       return await work(reader);
+    }
+    try {
+      return await attempt();
     } catch (error) {
       if (!(error instanceof DamagedStoreError)) throw error;
     }
     try {
-      return await work(reader);
+      return await attempt();
     } catch (error) {
       if (!(error instanceof DamagedStoreError)) throw error;
       throw await this.#explain(error, commit);
@@ -170,16 +179,4 @@ async function isMissing(store: ObjectStore, commit: string): Promise<boolean> {
     if (error instanceof DamagedStoreError) return false;
     throw error;
   }
-}
-
-async function listBranches(gitdir: string): Promise<readonly string[]> {
-  const heads = join(gitdir, HEADS);
-  const files = await readdir(heads, { recursive: true, withFileTypes: true });
-  const loose = files
-    .filter((entry) => entry.isFile() && !entry.name.endsWith(".lock"))
-    .map((entry) => join(entry.parentPath, entry.name).slice(heads.length));
-  const packed = [...(await readPackedRefs(gitdir)).keys()]
-    .filter((name) => name.startsWith(HEADS))
-    .map((name) => name.slice(HEADS.length));
-  return [...new Set([...loose, ...packed])].toSorted();
 }

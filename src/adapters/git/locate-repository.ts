@@ -1,32 +1,31 @@
 import { resolve } from "node:path";
 import { isLoopback } from "../../core/config/loopback.ts";
+import { isSshUrl, parseSshAddress } from "../../core/source/address.ts";
 import { SourceError } from "../../core/source-error.ts";
 import { maskCredentials } from "./mask-credentials.ts";
 
-/** Where a repository is: behind Git's smart HTTP protocol, or in a folder of this machine. */
+/** Where a repository is: on an HTTPS or SSH server, or in a folder of this machine. */
 type RepositoryLocation =
   | { readonly kind: "remote"; readonly url: string }
   | { readonly kind: "folder"; readonly path: string };
 
-/** `git@host:team/shop.git`, and without a user `host.example:team/shop`. */
-const SCP_LIKE = /^(?:[^\s/@]+@[^\s/:]+:|[^\s/:@]+\.[^\s/:@]+:)/;
-
 /**
  * Decides where `source.url` points; folders are relative to `baseFolder`. Plain http is taken on loopback only.
  *
- * @throws {SourceError} `unsupported`, with what to write instead, for ssh, git:// and URLs with credentials.
+ * @throws {SourceError} `unsupported`, with what to write instead, for git:// and URLs with credentials.
  */
 export function locateRepository(url: string, baseFolder: string): RepositoryLocation {
   const shown = maskCredentials(url);
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase();
-  if (scheme === undefined) {
-    if (SCP_LIKE.test(url)) throw refuseSsh(shown);
-    return { kind: "folder", path: resolve(baseFolder, url) };
+  if (isSshUrl(url)) {
+    if (parseSshAddress(url) !== undefined) return { kind: "remote", url };
+    throw new SourceError(
+      "unsupported",
+      "invalid SSH URL; use git@host:path or ssh://git@host:port/path",
+    );
   }
+  if (scheme === undefined) return { kind: "folder", path: resolve(baseFolder, url) };
   switch (scheme) {
-    case "ssh":
-    case "git+ssh":
-      throw refuseSsh(shown);
     case "https":
     case "http":
       return { kind: "remote", url: checkedUrl(url, shown) };
@@ -36,13 +35,6 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
         `${shown}: ${scheme}:// is not read, write an https:// URL or the path of a folder`,
       );
   }
-}
-
-function refuseSsh(shown: string): SourceError {
-  return new SourceError(
-    "unsupported",
-    `${shown}: ssh is not read by this version, write the repository's https:// URL and name a tokenFile`,
-  );
 }
 
 function checkedUrl(written: string, shown: string): string {

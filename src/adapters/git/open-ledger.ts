@@ -36,7 +36,7 @@ export function openLedger(
       return new LocalLedger({ folder: location.path, branch, committer, sign, clock });
     case "remote": {
       const { url } = location;
-      const clone = openRemoteClone(config, { url, branch }, surroundings);
+      const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
       return new GitLedger({ clone, committer, sign, clock, where: `${url} ${branch}` });
     }
   }

@@ -29,7 +29,7 @@ export function openOfferBranch(
   }
   const clone = openRemoteClone(
     config,
-    { url: location.url, branch: config.branch },
+    { url: location.url, ref: { branch: config.branch } },
     { ...surroundings, workDir: join(workDir, "offer") },
   );
   return new GitOfferBranch({ ...offer, clone, clock });

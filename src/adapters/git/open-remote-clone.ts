@@ -1,9 +1,13 @@
 import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
+import { parseSshAddress } from "../../core/source/address.ts";
+import { followsBranch, type SourceRef } from "../../core/source/ref.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./git-limits.ts";
 import { RemoteClone } from "./remote-clone.ts";
 import { TokenFile } from "./token-file.ts";
+import { SshTransport } from "./transport/ssh-transport.ts";
+import type { Transport } from "./transport/transport.ts";
 import { UndiciHttp } from "./undici-http.ts";
 
 /** What main hands in for a stack's repository. Nothing here reads the environment. */
@@ -16,29 +20,57 @@ export interface RepositorySurroundings {
   readonly token: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of PATH. */
+  readonly searchPath: string;
+  /** Throws `SourceError` for an HTTP redirect that must not be followed. */
+  readonly checkRedirect?: (url: URL) => void;
   readonly limits?: Partial<GitLimits>;
 }
 
-/** A clone of one branch of the source's repository; nothing is requested yet. */
+/** A clone of one branch, tag or commit of the source's repository; nothing is requested yet. */
 export function openRemoteClone(
   source: SourceConfig,
-  at: { readonly url: string; readonly branch: string },
+  at: { readonly url: string; readonly ref: SourceRef },
   surroundings: RepositorySurroundings,
 ): RemoteClone {
-  const { workDir, configFolder, token, httpsProxy, noProxy } = surroundings;
+  const { url, ref } = at;
   const limits = { ...DEFAULT_GIT_LIMITS, ...surroundings.limits };
-  const http = new UndiciHttp({
-    url: at.url,
-    username: source.username,
-    readToken: tokenReader(source, configFolder, token),
-    caFile: source.caFile === undefined ? undefined : resolve(configFolder, source.caFile),
-    httpsProxy,
-    noProxy,
-    connectTimeoutMs: limits.connectTimeoutMs,
-    silenceTimeoutMs: limits.silenceTimeoutMs,
+  const transport = openTransport({ ...source, url }, surroundings, limits);
+  // All tags and commits share one clone, so that changing the pin leaves no old clone behind.
+  const key = followsBranch(ref) ? ref.branch : "";
+  const name = createHash("sha256").update(`${url}\0${key}`).digest("hex").slice(0, 20);
+  return new RemoteClone({
+    url,
+    ref,
+    gitdir: join(surroundings.workDir, "git", name),
+    transport,
+    limits,
   });
-  const name = createHash("sha256").update(`${at.url}\0${at.branch}`).digest("hex").slice(0, 20);
-  return new RemoteClone({ ...at, gitdir: join(workDir, "git", name), http, limits });
+}
+
+function openTransport(
+  source: SourceConfig,
+  surroundings: RepositorySurroundings,
+  limits: GitLimits,
+): Transport {
+  const { configFolder, token, ...outside } = surroundings;
+  const shared = { ...outside, ...limits, url: source.url };
+  const address = parseSshAddress(source.url);
+  if (address !== undefined) {
+    return new SshTransport({
+      ...shared,
+      address,
+      keyFile: source.sshKeyFile && resolve(configFolder, source.sshKeyFile),
+      knownHostsFile: source.knownHostsFile && resolve(configFolder, source.knownHostsFile),
+    });
+  }
+  return new UndiciHttp({
+    ...shared,
+    username: source.username,
+    tokenEnv: source.tokenEnv,
+    readToken: tokenReader(source, configFolder, token),
+    caFile: source.caFile && resolve(configFolder, source.caFile),
+  });
 }
 
 function tokenReader(

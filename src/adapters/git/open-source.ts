@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -7,6 +7,7 @@ import { LocalRepository } from "./local-repository.ts";
 import { locateRepository } from "./locate-repository.ts";
 import { openRemoteClone, type RepositorySurroundings } from "./open-remote-clone.ts";
 import { RemoteRepository } from "./remote-repository.ts";
+import { CommitVerifier } from "./signing/commit-verifier.ts";
 
 /**
  * The source that the config names: a remote repository or a folder. Nothing is read or requested yet.
@@ -18,28 +19,31 @@ import { RemoteRepository } from "./remote-repository.ts";
 export function openSource(
   config: SourceConfig,
   surroundings: RepositorySurroundings & {
-    readonly searchPath: string;
     readonly clock: ClockPort;
     readonly madeFrom?: string | undefined;
   },
 ): SourcePort {
   const { workDir, configFolder, searchPath, clock } = surroundings;
-  const { branch, path } = config;
+  const { path, verify } = config;
+  const verifier =
+    verify &&
+    new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
   const location = locateRepository(config.url, configFolder);
   const kustomize = new Kustomize({ workFolder: join(workDir, "kustomize"), searchPath });
   switch (location.kind) {
     case "folder":
       return new LocalRepository({
         folder: location.path,
-        branch,
+        ref: config,
+        verifier,
         path,
         kustomize,
         clock,
         madeFrom: surroundings.madeFrom,
       });
     case "remote": {
-      const clone = openRemoteClone(config, { url: location.url, branch }, surroundings);
-      return new RemoteRepository({ clone, path, kustomize });
+      const clone = openRemoteClone(config, { url: location.url, ref: config }, surroundings);
+      return new RemoteRepository({ clone, verifier, path, kustomize });
     }
   }
 }

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { HttpClient } from "isomorphic-git";
 import { SourceError } from "../../core/source-error.ts";
 import { PKT_FLUSH, type PktLine, parsePktLines, renderPktLine, textOfPkt } from "./pkt-line.ts";
+import { bodyFrom, bytesOf } from "./transport/transport.ts";
 
 /** A repository to push to. */
 export interface PushTarget {
@@ -41,7 +42,7 @@ export async function findPushedRef(target: PushTarget, ref: string): Promise<st
     method: "GET",
     headers: {},
   });
-  const lines = parsePktLines(await bodyOf(answer)) ?? [];
+  const lines = parsePktLines(await bytesOf(answer.body)) ?? [];
   const [first] = lines;
   if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`) throw notGit(url);
   const refs = lines.slice(1).map((line) => textOfPkt(line).split("\0")[0] ?? "");
@@ -67,9 +68,9 @@ export async function updateRemoteRef(
       "content-type": `application/x-${SERVICE}-request`,
       accept: `application/x-${SERVICE}-result`,
     },
-    body: eachOf([renderPktLine(command), PKT_FLUSH, pack]),
+    body: bodyFrom([renderPktLine(command), PKT_FLUSH, pack]),
   });
-  const lines = parsePktLines(await bodyOf(answer));
+  const lines = parsePktLines(await bytesOf(answer.body));
   if (lines === undefined) throw notGit(url);
   const { report, said } = splitBands(lines);
   const status = parsePktLines(report)?.map(textOfPkt) ?? [];
@@ -100,16 +101,4 @@ function notGit(url: string): SourceError {
     "unreachable",
     `${url}: the answer to a push is not Git's; does the URL lead to a repository?`,
   );
-}
-
-async function bodyOf({
-  body = eachOf([]),
-}: Awaited<ReturnType<HttpClient["request"]>>): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of body) chunks.push(chunk);
-  return Buffer.concat(chunks);
-}
-
-async function* eachOf(chunks: readonly Uint8Array[]): AsyncIterableIterator<Uint8Array> {
-  yield* chunks;
 }

@@ -1,6 +1,7 @@
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { SourceError } from "../../core/source-error.ts";
+import type { GitRef } from "./refs.ts";
 
 const SYMBOLIC_STEPS_MAX = 5;
 
@@ -23,6 +24,35 @@ export async function readRef(gitdir: string, ref: string): Promise<string | und
     name = target;
   }
   return undefined;
+}
+
+/** The refs in a namespace such as `refs/tags/`, or the one ref with a full name. */
+export async function listLocalRefs(gitdir: string, prefix: string): Promise<readonly GitRef[]> {
+  const isNamespace = prefix.endsWith("/");
+  const refs = new Map<string, string>();
+  for (const name of isNamespace ? await listLooseRefs(gitdir, prefix) : [prefix]) {
+    const oid = await readRef(gitdir, name);
+    if (oid !== undefined) refs.set(name, oid);
+  }
+  // Read last: git pack-refs writes this file before it deletes the loose refs, so no ref is missed.
+  for (const [name, oid] of isNamespace ? await readPackedRefs(gitdir) : []) {
+    if (name.startsWith(prefix) && !refs.has(name)) refs.set(name, oid);
+  }
+  return [...refs].map(([ref, oid]) => ({ ref, oid }));
+}
+
+async function listLooseRefs(gitdir: string, namespace: string): Promise<readonly string[]> {
+  const folder = join(gitdir, namespace);
+  const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
+    throw new SourceError("forbidden", `${folder} cannot be read`, error);
+  });
+  const names = entries.map(async (entry) =>
+    entry.isDirectory()
+      ? await listLooseRefs(gitdir, `${namespace}${entry.name}/`)
+      : [namespace + entry.name],
+  );
+  return (await Promise.all(names)).flat().filter((name) => !name.endsWith(".lock"));
 }
 
 /** Ref name to commit, from the file `packed-refs`. */

@@ -1,9 +1,11 @@
 import { type FSWatcher, watch } from "node:fs";
 import { dirname, join } from "node:path";
+import { followsBranch, type SourceRef } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { findGitdir } from "./find-gitdir.ts";
-import { readRef } from "./read-ref.ts";
+import { listLocalRefs } from "./read-ref.ts";
+import { findRef, HEADS, TAGS } from "./refs.ts";
 
 /** Several files change in one push or commit; they count as one change. */
 const COALESCE_MS = 50;
@@ -12,7 +14,7 @@ const POLL_MS = 2_000;
 
 interface Watch {
   readonly folder: string;
-  readonly ref: string;
+  readonly ref: SourceRef;
   readonly clock: ClockPort;
   readonly onChange: () => void;
 }
@@ -69,7 +71,7 @@ export class RefWatcher {
     try {
       const gitdir = await findGitdir(this.#watch.folder);
       this.#watchFolders(gitdir);
-      return await readRef(gitdir, this.#watch.ref);
+      return (await findRef(this.#watch.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
     } catch (error) {
       // No repository (any more): that is a value too, and its coming back is a change.
       if (error instanceof SourceError) return error.code;
@@ -79,7 +81,9 @@ export class RefWatcher {
 
   /** The Git folder for `packed-refs`, and each folder on the way to the ref. */
   #watchFolders(gitdir: string): void {
-    const folders = [gitdir, ...foldersOf(this.#watch.ref).map((folder) => join(gitdir, folder))];
+    const { ref } = this.#watch;
+    const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");
+    const folders = [gitdir, ...foldersOf(name).map((folder) => join(gitdir, folder))];
     if (this.#isStopped) return;
     if (this.#watched === gitdir && this.#watchers.length === folders.length) return;
     this.#closeWatchers();

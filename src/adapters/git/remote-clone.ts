@@ -2,19 +2,21 @@ import { randomUUID } from "node:crypto";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { addRemote, init } from "isomorphic-git";
 import pLimit from "p-limit";
+import { followsBranch, type SourceRef } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";
 import { translateFileError } from "../files/translate-file-error.ts";
 import { advertiseHead } from "./advertise-head.ts";
 import { atomicFs } from "./atomic-fs.ts";
-import { countPacks, isInitialized, removeAbandoned } from "./clone-folder.ts";
+import { countPacks, isInitialized, largestPackBytes, removeAbandoned } from "./clone-folder.ts";
 import { fetchIfThere } from "./fetch-if-there.ts";
 import type { GitLimits } from "./git-limits.ts";
 import { holdsCommit } from "./holds-commit.ts";
-import { describeMissingBranch, findRemoteTip } from "./list-remote-refs.ts";
+import { findRemoteTip, listRemoteRefs } from "./list-remote-refs.ts";
 import { DamagedStoreError, ObjectStore } from "./object-store.ts";
 import { type PushOutcome, pushCommit } from "./push-commit.ts";
+import { findRef, type GitRef, HEADS, missingRef, peelRef, TAGS } from "./refs.ts";
 import { translateGitError } from "./translate-git-error.ts";
-import type { UndiciHttp } from "./undici-http.ts";
+import { libraryUrl, type Transport } from "./transport/transport.ts";
 import type { WrittenCommit } from "./write-commit.ts";
 
 const REMOTE = "origin";
@@ -24,47 +26,60 @@ const PACKS_MAX = 256;
 const PUSHES_MAX = 500;
 /** Commits to fetch of the branch when one is wanted that the server does not hand out by its id. */
 const DEEPENINGS: readonly number[] = [50, 500, 5_000];
+/** This much history is always worth fetching, however small the clone is. */
+const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
 
-/** One branch of a remote repository, and where its clone lives. */
-interface RemoteBranch {
+/** One branch, tag or commit of a remote repository, and where its clone lives. */
+interface Remote {
   readonly url: string;
-  readonly branch: string;
+  readonly ref: SourceRef;
   readonly gitdir: string;
-  readonly http: UndiciHttp;
+  readonly transport: Transport;
   readonly limits: GitLimits;
 }
 
 /**
- * A bare, shallow clone of one branch. One network operation at a time. What the clone holds can be lost at any time
+ * A bare, shallow clone. One network operation at a time. What the clone holds can be lost at any time
  * (it is removed and made anew when damaged), so nothing but the remote is the truth.
  */
 export class RemoteClone {
   readonly store: ObjectStore;
-  readonly #remote: RemoteBranch;
+  readonly #remote: Remote;
   readonly #queue = pLimit(1);
   /** Counts the clones made, so that two readers of one damaged clone make one new. */
   #generation = 0;
   #deepestFetch = 0;
   #pushes = 0;
+  /** A tag has no tracking ref, so this tells the server what the clone already has. */
+  #lastTip: string | undefined;
 
-  constructor(remote: RemoteBranch) {
+  constructor(remote: Remote) {
     this.#remote = remote;
     this.store = new ObjectStore(remote.gitdir);
   }
 
-  /** The branch's tip, fetched; `undefined` when the remote has no such branch. No pack is asked for when it is here already. */
+  /** The selected commit, fetched unless it is already here; `undefined` when the remote has no such branch or tag. */
   async findTip(): Promise<string | undefined> {
+    const { ref } = this.#remote;
+    if (ref.commit !== undefined) {
+      await this.reading(this.fetchCommit.bind(this, ref.commit));
+      return ref.commit;
+    }
     return await this.#exclusively(async () => {
-      const tip = await findRemoteTip(this.#refsRemote(), this.#remote.branch);
-      if (tip === undefined) return undefined;
-      if (this.#pushes <= PUSHES_MAX && (await this.#holds(tip))) return tip;
-      return await this.#fetchTip();
+      const found = await this.#findRef();
+      if (found === undefined) return undefined;
+      const tip = await this.#heldCommitOf(found);
+      this.#lastTip =
+        tip !== undefined && this.#pushes <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
+      return this.#lastTip;
     });
   }
 
-  async describeMissingBranch(): Promise<SourceError> {
-    return await this.#exclusively(
-      async () => await describeMissingBranch(this.#refsRemote(), this.#remote.branch),
+  async describeMissingRef(): Promise<SourceError> {
+    const { url, ref } = this.#remote;
+    // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
+    return await this.#exclusively(async () =>
+      missingRef(url, ref, async (prefix) => listRemoteRefs(this.#refsRemote(), prefix, 1)),
     );
   }
 
@@ -82,7 +97,7 @@ export class RemoteClone {
       if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
     }
     await this.#exclusively(async () => {
-      if (this.#generation === generation) await this.#cloneAnew();
+      if (this.#generation === generation) await this.#repair();
     });
     try {
       return await work();
@@ -96,32 +111,24 @@ export class RemoteClone {
     }
   }
 
-  /** Fetches a commit that is not here: by its id, then by deepening the branch. Throws `lost-commit`. */
+  /** Fetches a commit that is not here. Throws `lost-commit`. */
   async fetchCommit(commit: string): Promise<void> {
-    await this.#exclusively(async () => {
-      if (await this.#holds(commit)) return;
-      await this.#fetchById(commit);
-      if (await this.#holds(commit)) return;
-      for (const depth of DEEPENINGS) {
-        // oxlint-disable-next-line no-await-in-loop -- each step costs more, the first that helps is enough
-        await this.#deepenTo(depth);
-        // oxlint-disable-next-line no-await-in-loop -- as above
-        if (await this.#holds(commit)) return;
-      }
-      throw new SourceError(
-        "lost-commit",
-        `${this.#remote.url}: commit ${commit} is neither handed out by its id nor among the last ${this.#deepestFetch} of ${this.#remote.branch}`,
-      );
-    });
+    await this.#exclusively(async () => await this.#fetchCommit(commit));
   }
 
-  /** Fetches more history of the branch. False when that was done before. */
+  /** Fetches more history. False when that was done before, or the history is too large. */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
       const depth = DEEPENINGS[1] ?? 0;
-      if (this.#deepestFetch >= depth) return false;
-      await this.#deepenTo(depth);
-      return true;
+      const found = this.#deepestFetch < depth ? await this.#findRef() : undefined;
+      if (found === undefined) return false;
+      try {
+        await this.#deepenTo(found.ref, depth, await this.#historyBytesMax());
+        return true;
+      } catch (error) {
+        if (isTooLarge(error)) return false;
+        throw error;
+      }
     });
   }
 
@@ -144,18 +151,18 @@ export class RemoteClone {
     readonly expected: string | undefined;
     readonly branch?: string;
   }): Promise<PushOutcome> {
-    const { url, branch, gitdir, http, limits } = this.#remote;
+    const { url, ref, gitdir, transport, limits } = this.#remote;
     return await this.#exclusively(async () => {
       this.#pushes += 1;
       const budget = { responseBytesMax: limits.refsBytesMax, timeoutMs: limits.shortTimeoutMs };
       return await pushCommit({
         url,
-        branch,
+        branch: ref.branch,
         ...push,
         gitdir,
         cache: this.store.cache,
-        http: http.client(budget),
-        mask: (text) => http.mask(text),
+        http: transport.client(budget),
+        mask: (text) => transport.mask(text),
       });
     });
   }
@@ -169,7 +176,7 @@ export class RemoteClone {
   }
 
   async close(): Promise<void> {
-    await this.#remote.http.close();
+    await this.#remote.transport.close();
   }
 
   async #exclusively<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -178,44 +185,130 @@ export class RemoteClone {
         return await work();
       } catch (error) {
         throw translateGitError(translateFileError(error, this.#remote.gitdir), this.#seen());
+      } finally {
+        await this.#remote.transport.release?.();
       }
     });
   }
 
-  async #fetchTip(): Promise<string> {
+  async #findRef(): Promise<GitRef | undefined> {
+    return await findRef(this.#remote.ref, async (prefix) =>
+      listRemoteRefs(this.#refsRemote(), prefix),
+    );
+  }
+
+  async #heldCommitOf(ref: GitRef): Promise<string | undefined> {
+    try {
+      const commit = ref.peeled ?? (await peelRef(this.store, ref));
+      return (await holdsCommit(this.store, commit)) ? commit : undefined;
+    } catch (error) {
+      if (error instanceof DamagedStoreError) return undefined;
+      throw error;
+    }
+  }
+
+  async #fetchTip(remoteRef: string): Promise<string> {
     const { gitdir, limits } = this.#remote;
     const packs = await countPacks(gitdir);
     if (packs === 0 || packs > PACKS_MAX || this.#pushes > PUSHES_MAX) {
-      return await this.#cloneAnew();
+      return await this.#cloneAnew(remoteRef);
     }
     try {
-      // Without a depth: with one the server sends the whole snapshot again.
-      const tip = await this.#fetch({ bytesMax: limits.fetchBytesMax });
-      if (tip !== undefined && (await this.#holds(tip))) return tip;
+      // With a depth the server sends the whole snapshot, so it is used only when there is no commit to build on.
+      const extent =
+        remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
+          ? { bytesMax: await this.#historyBytesMax() }
+          : { bytesMax: limits.cloneBytesMax, depth: 1 };
+      const fetched = await this.#fetch({ remoteRef, ...extent });
+      const tip = fetched && (await this.#heldCommitOf(fetched));
+      if (tip !== undefined) return tip;
     } catch (error) {
-      const isTooLarge = error instanceof SourceError && error.code === "too-large";
-      if (!isTooLarge && !(error instanceof DamagedStoreError)) throw error;
+      if (!isTooLarge(error) && !(error instanceof DamagedStoreError)) throw error;
     }
-    return await this.#cloneAnew();
+    return await this.#cloneAnew(remoteRef);
+  }
+
+  /**
+   * Merging a branch that began before the shallow clone makes the server send all older history. That download is
+   * abandoned once it costs clearly more than a new clone.
+   */
+  async #historyBytesMax(): Promise<number> {
+    const { gitdir, limits } = this.#remote;
+    return Math.min(limits.fetchBytesMax, HISTORY_BYTES_MIN + (await largestPackBytes(gitdir)));
+  }
+
+  /** Not every server serves a commit by SHA, so refs that point to it and the history of our ref are tried next. */
+  async #fetchCommit(commit: string): Promise<void> {
+    const { url, gitdir, limits } = this.#remote;
+    const bytesMax = limits.cloneBytesMax;
+    if (await this.#holds(commit)) return;
+    if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
+    await this.#fetchById(commit);
+    if (await this.#holds(commit)) return;
+    const tag = (await listRemoteRefs(this.#refsRemote(), TAGS)).find(
+      ({ peeled }) => peeled === commit,
+    );
+    if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
+    if (await this.#holds(commit)) return;
+    const found = await this.#findRef();
+    if (found !== undefined) {
+      // The commit may have been pushed since the last search.
+      if ((await this.#heldCommitOf(found)) === undefined) this.#deepestFetch = 0;
+      for (const depth of DEEPENINGS) {
+        await this.#deepenTo(found.ref, depth, bytesMax);
+        if (await this.#holds(commit)) return;
+      }
+    }
+    const searched =
+      found === undefined ? "" : ` or in the last ${this.#deepestFetch} commits of ${found.ref}`;
+    throw new SourceError(
+      "lost-commit",
+      `${url}: commit ${commit} was not found by its SHA${searched}`,
+    );
+  }
+
+  /** Replaces a damaged clone. */
+  async #repair(): Promise<void> {
+    const { ref, gitdir } = this.#remote;
+    if (followsBranch(ref) && ref.mayBeTag !== true) {
+      await this.#cloneAnew(HEADS + ref.branch);
+      return;
+    }
+    await rm(gitdir, { recursive: true, force: true });
+    await this.#initialize(gitdir);
+    this.#reset();
+    const tip = ref.commit ?? this.#lastTip;
+    if (tip !== undefined) await this.#fetchCommit(tip);
+  }
+
+  #reset(): void {
+    this.store.dropCache();
+    this.#generation += 1;
+    this.#deepestFetch = 1;
+    this.#pushes = 0;
   }
 
   /** Clones beside the old clone and swaps, so that a crash leaves one or the other. */
-  async #cloneAnew(): Promise<string> {
+  async #cloneAnew(remoteRef: string): Promise<string> {
     const { gitdir, limits, url } = this.#remote;
     await removeAbandoned(gitdir);
     const fresh = `${gitdir}.new-${randomUUID()}`;
     try {
       await this.#initialize(fresh);
-      const tip = await this.#fetch({ gitdir: fresh, depth: 1, bytesMax: limits.cloneBytesMax });
-      if (tip === undefined || !(await holdsCommit(new ObjectStore(fresh), tip))) {
+      const fetched = await this.#fetch({
+        gitdir: fresh,
+        remoteRef,
+        depth: 1,
+        bytesMax: limits.cloneBytesMax,
+      });
+      const store = new ObjectStore(fresh);
+      const tip = fetched && (await peelRef(store, fetched));
+      if (tip === undefined || !(await holdsCommit(store, tip))) {
         throw new SourceError("unreachable", `${url}: the server sent an incomplete pack`);
       }
       await rm(gitdir, { recursive: true, force: true });
       await rename(fresh, gitdir);
-      this.store.dropCache();
-      this.#generation += 1;
-      this.#deepestFetch = 1;
-      this.#pushes = 0;
+      this.#reset();
       return tip;
     } finally {
       await rm(fresh, { recursive: true, force: true });
@@ -242,37 +335,39 @@ export class RemoteClone {
     }
   }
 
-  async #deepenTo(depth: number): Promise<void> {
+  async #deepenTo(remoteRef: string, depth: number, bytesMax: number): Promise<void> {
     if (this.#deepestFetch >= depth) return;
-    await this.#fetch({ depth, bytesMax: this.#remote.limits.cloneBytesMax });
+    await this.#fetch({ remoteRef, depth, bytesMax });
     this.#deepestFetch = depth;
   }
 
-  /** The id that was fetched. A ref that the server does not hand out fetches nothing, without an error. */
+  /** The ref that was fetched. A ref that the server does not hand out fetches nothing, without an error. */
   async #fetch(wish: {
     readonly gitdir?: string;
-    readonly remoteRef?: string;
+    readonly remoteRef: string;
     readonly depth?: number;
     readonly bytesMax: number;
-  }): Promise<string | undefined> {
-    const { url, branch, http, limits } = this.#remote;
-    const { gitdir = this.#remote.gitdir, remoteRef = `refs/heads/${branch}`, depth } = wish;
+  }): Promise<GitRef | undefined> {
+    const { url, ref, transport, limits } = this.#remote;
+    const { branch } = ref;
+    const { gitdir = this.#remote.gitdir, remoteRef, depth } = wish;
     const budget = { responseBytesMax: wish.bytesMax, timeoutMs: limits.packTimeoutMs };
     const fetched = await fetchIfThere({
       fs: atomicFs,
       gitdir,
       cache: gitdir === this.#remote.gitdir ? this.store.cache : {},
-      http: advertiseHead(http.client(budget), branch),
-      url,
+      http: advertiseHead(transport.client(budget), branch),
+      url: libraryUrl(url),
       remote: REMOTE,
       // The tracking ref tells the server what is here already; a short name would not be found.
-      ref: `refs/remotes/${REMOTE}/${branch}`,
+      ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
       singleBranch: true,
       tags: false,
       ...(depth === undefined ? {} : { depth }),
     });
-    return fetched?.fetchHead ?? undefined;
+    const oid = fetched?.fetchHead ?? undefined;
+    return oid === undefined ? undefined : { ref: remoteRef, oid };
   }
 
   async #holds(commit: string): Promise<boolean> {
@@ -285,17 +380,21 @@ export class RemoteClone {
   }
 
   #seen(): Parameters<typeof translateGitError>[1] {
-    return { url: this.#remote.url, mask: (text) => this.#remote.http.mask(text) };
+    return { url: this.#remote.url, mask: (text) => this.#remote.transport.mask(text) };
   }
 
   #refsRemote(): Parameters<typeof findRemoteTip>[0] {
-    const { url, http, limits } = this.#remote;
+    const { url, transport, limits } = this.#remote;
     return {
       url,
-      http: http.client({
+      http: transport.client({
         responseBytesMax: limits.refsBytesMax,
         timeoutMs: limits.shortTimeoutMs,
       }),
     };
   }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof SourceError && error.code === "too-large";
 }

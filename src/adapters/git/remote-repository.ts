@@ -5,20 +5,24 @@ import type { Kustomize } from "../files/kustomize.ts";
 import { CommitReader } from "./commit-reader.ts";
 import { relateCommits } from "./relate-commits.ts";
 import type { RemoteClone } from "./remote-clone.ts";
+import type { CommitVerifier } from "./signing/commit-verifier.ts";
 
-/** A branch behind Git's smart HTTP protocol, read through a shallow clone that is fetched, healed and replaced as needed. */
+/** A remote repository, read through a shallow clone that is fetched, healed and replaced as needed. */
 export class RemoteRepository implements SourcePort {
   readonly #clone: RemoteClone;
+  readonly #verifier: CommitVerifier | undefined;
   readonly #path: string;
   readonly #kustomize: Kustomize;
   readonly #reader: CommitReader;
 
   constructor(parts: {
     readonly clone: RemoteClone;
+    readonly verifier: CommitVerifier | undefined;
     readonly path: string;
     readonly kustomize: Kustomize;
   }) {
     this.#clone = parts.clone;
+    this.#verifier = parts.verifier;
     this.#path = parts.path;
     this.#kustomize = parts.kustomize;
     this.#reader = new CommitReader(parts.clone.store);
@@ -26,7 +30,8 @@ export class RemoteRepository implements SourcePort {
 
   async findTip(): Promise<string> {
     const tip = await this.#clone.findTip();
-    if (tip === undefined) throw await this.#clone.describeMissingBranch();
+    if (tip === undefined) throw await this.#clone.describeMissingRef();
+    if (this.#verifier !== undefined) await this.readCommit(tip);
     return tip;
   }
 
@@ -87,9 +92,11 @@ export class RemoteRepository implements SourcePort {
     await Promise.all([this.#clone.close(), this.#kustomize.close()]);
   }
 
+  /** Every read of a commit passes through here, so none skips the signature check. */
   async #reading<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
     return await this.#clone.reading(async () => {
       await this.#ensure(commit);
+      await this.#verifier?.verify(this.#clone.store, commit);
       return await work();
     });
   }

@@ -33,9 +33,16 @@ const CERTIFICATE = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL/;
  *
  * @param where The repository's URL, without credentials.
  */
-export function translateNetworkError(error: unknown, where: string): SourceError | undefined {
+export function translateNetworkError(
+  error: unknown,
+  where: string,
+  httpsProxy = "",
+): SourceError | undefined {
   const name = nameOf(error);
   if (name === undefined) return undefined;
+  const proxyFault = findProxyFault(error, httpsProxy);
+  if (proxyFault !== undefined)
+    return new SourceError("unreachable", `${where}: ${proxyFault}`, error);
   if (TIMED_OUT.has(name) || name === "TimeoutError") {
     return new SourceError("timed-out", `${where}: no answer in time (${name})`, error);
   }
@@ -50,6 +57,25 @@ export function translateNetworkError(error: unknown, where: string): SourceErro
     return new SourceError("unreachable", `${where}: cannot be reached (${name})`, error);
   }
   return undefined;
+}
+
+/** Names the proxy by host only, since its URL may hold credentials. */
+function findProxyFault(error: unknown, httpsProxy: string): string | undefined {
+  if (!(error instanceof Error) || !URL.canParse(httpsProxy)) return undefined;
+  if (error instanceof AggregateError) return findProxyFault(error.errors[0], httpsProxy);
+  const { host, hostname, port } = new URL(httpsProxy);
+  // undici reports the status of a failed CONNECT only in this message.
+  const status = /^Proxy response \((\d+)\)/.exec(error.message)?.[1];
+  if (status === "407") {
+    return `proxy ${host} requires authentication (HTTP 407); check the user and password in HTTPS_PROXY`;
+  }
+  if (status !== undefined) return `proxy ${host} refused the connection (HTTP ${status})`;
+  const isProxy =
+    ("port" in error && String(error.port) === port) ||
+    ("hostname" in error && error.hostname === hostname);
+  return isProxy
+    ? `cannot connect to proxy ${host} (${nameOf(error)}); check HTTPS_PROXY`
+    : undefined;
 }
 
 /** The code of the innermost cause, or the name of an abort. */

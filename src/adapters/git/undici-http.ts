@@ -5,6 +5,8 @@ import { SourceError } from "../../core/source-error.ts";
 import { createHttpsAgent } from "./create-https-agent.ts";
 import { maskCredentials } from "./mask-credentials.ts";
 import { translateNetworkError } from "./translate-network-error.ts";
+import { findErrorPacket, quoteServer, serverError } from "./transport/server-message.ts";
+import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport/transport.ts";
 
 /** How to reach one repository. Proxies are values of `HTTPS_PROXY` and `NO_PROXY`, read by main. */
 interface HttpAccess {
@@ -12,6 +14,9 @@ interface HttpAccess {
   readonly username: string | undefined;
   /** Read before each request; `undefined` for anonymous access. */
   readonly readToken: (() => Promise<string>) | undefined;
+  /** The variable that should hold the token, for messages. */
+  readonly tokenEnv: string | undefined;
+  readonly checkRedirect?: (url: URL) => void;
   /** PEM file, trusted beside the usual roots. */
   readonly caFile: string | undefined;
   readonly httpsProxy: string | undefined;
@@ -21,13 +26,7 @@ interface HttpAccess {
   readonly silenceTimeoutMs: number;
 }
 
-/** What one exchange may take. */
-interface ExchangeBudget {
-  readonly responseBytesMax: number;
-  /** The whole request, redirects included. */
-  readonly timeoutMs: number;
-}
-
+const ERROR_BYTES_MAX = 64 * 1024;
 const REDIRECTS_MAX = 3;
 const REDIRECT_STATUS = new Set([301, 302, 307, 308]);
 /** As other Git clients do: any non-empty name goes with a token at GitHub, GitLab and Gitea. */
@@ -46,7 +45,7 @@ interface Exchange {
  * Credentials go only to the origin that the config names. An answer is read to its end before it is handed on, because
  * the library loses errors of a stream that breaks half way. Throws `SourceError` for all that the network or server says.
  */
-export class UndiciHttp {
+export class UndiciHttp implements Transport {
   readonly #access: HttpAccess;
   readonly #origin: string;
   #dispatcher: Dispatcher | undefined;
@@ -80,13 +79,13 @@ export class UndiciHttp {
       url: new URL(this.#moved(asked.url)),
       method: asked.method === "POST" ? "POST" : "GET",
       headers: { ...asked.headers, "user-agent": "git/2.0 (lockstep)" },
-      body: asked.body === undefined ? undefined : await collectBytes(asked.body),
+      body: asked.body === undefined ? undefined : await bytesOf(asked.body),
       signal: AbortSignal.timeout(budget.timeoutMs),
     };
     try {
       return await this.#follow(exchange, budget, REDIRECTS_MAX);
     } catch (error) {
-      throw translateNetworkError(error, this.#access.url) ?? error;
+      throw translateNetworkError(error, this.#access.url, this.#access.httpsProxy) ?? error;
     }
   }
 
@@ -109,16 +108,19 @@ export class UndiciHttp {
       return await this.#follow({ ...exchange, url }, budget, hopsLeft - 1);
     }
     if (response.statusCode !== 200) {
-      await response.body.dump();
-      throw refusalOf(response.statusCode, this.#access.url);
+      throw statusError(response.statusCode, await this.#readErrorText(response), this.#access);
     }
     const chunks = await this.#readBody(response.body, budget.responseBytesMax);
+    const said = findErrorPacket(chunks);
+    if (said !== undefined) {
+      throw serverError(this.#access.url, this.mask(said), exchange.method === "GET");
+    }
     this.#rememberMove(exchange);
     return {
       url: exchange.url.href,
       method: exchange.method,
       headers: singleHeaders(response.headers),
-      body: eachOf(chunks),
+      body: bodyFrom(chunks),
       statusCode: response.statusCode,
       statusMessage: "",
     };
@@ -170,7 +172,15 @@ export class UndiciHttp {
     }
     target.username = "";
     target.password = "";
+    this.#access.checkRedirect?.(target);
     return target;
+  }
+
+  /** The server's explanation, such as a single sign-on notice. Web pages are not quoted. */
+  async #readErrorText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
+    const chunks = await this.#readBody(body, ERROR_BYTES_MAX).catch(() => []);
+    if (String(headers["content-type"]).includes("html")) return "";
+    return quoteServer(this.mask(Buffer.concat(chunks).toString("utf8")));
   }
 
   async #readBody(body: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer[]> {
@@ -199,35 +209,45 @@ export class UndiciHttp {
   }
 }
 
-function refusalOf(status: number, where: string): SourceError {
+function statusError(status: number, said: string, access: HttpAccess): SourceError {
+  function error(code: SourceError["code"], cause: string, advice?: string): SourceError {
+    const message = `${access.url}: ${cause} (HTTP ${status}${said === "" ? "" : `: ${said}`})`;
+    return new SourceError(code, advice === undefined ? message : `${message}; ${advice}`);
+  }
+  const unset =
+    access.readToken === undefined && access.tokenEnv !== undefined
+      ? `the environment variable ${access.tokenEnv} (source.tokenEnv) is unset or empty`
+      : undefined;
   switch (status) {
     case 401:
     case 203:
-      return new SourceError(
-        "unauthorized",
-        `${where}: the server wants other credentials (${status})`,
-      );
+      return access.readToken === undefined
+        ? error(
+            "unauthorized",
+            "authentication required",
+            unset ?? "set source.tokenFile or source.tokenEnv",
+          )
+        : error(
+            "unauthorized",
+            "authentication failed",
+            "check the token and source.username (Bitbucket access tokens need x-token-auth)",
+          );
     case 403:
-      return new SourceError(
-        "forbidden",
-        `${where}: the credentials are not allowed to do this (403)`,
-      );
+      return error("forbidden", "access denied", unset);
     case 404:
     case 410:
-      return new SourceError(
+      return error(
         "not-found",
-        `${where}: no repository there, or none for these credentials (${status}): check source.url and what the credentials may see`,
+        "repository not found",
+        unset ?? "check source.url and that the credentials can read it",
       );
     case 408:
     case 504:
-      return new SourceError("timed-out", `${where}: the server answered ${status}`);
+      return error("timed-out", "the request timed out");
     case 413:
-      return new SourceError(
-        "too-large",
-        `${where}: the server refuses a request of this size (413)`,
-      );
+      return error("too-large", "the request is too large for the server");
     default:
-      return new SourceError("unreachable", `${where}: the server answered ${status}`);
+      return error("unreachable", "the request failed");
   }
 }
 
@@ -250,15 +270,4 @@ function singleHeaders(headers: Dispatcher.ResponseData["headers"]): Record<stri
       Array.isArray(value) ? value.join(", ") : (value ?? ""),
     ]),
   );
-}
-
-async function collectBytes(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  // The library hands in an array of buffers where its type promises an iterator; `for await` takes both.
-  for await (const chunk of body) chunks.push(chunk);
-  return Buffer.concat(chunks);
-}
-
-async function* eachOf(chunks: readonly Buffer[]): AsyncIterableIterator<Uint8Array> {
-  yield* chunks;
 }

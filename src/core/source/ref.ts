@@ -3,6 +3,8 @@ import semver from "semver";
 /** Selects the commit to sync. At most one of `tag`, `semver` and `commit` is set, and it overrides `branch`. */
 export interface SourceRef {
   readonly branch: string;
+  /** For `plan --ref`: without such a branch, the tag of that name is used. */
+  readonly mayBeTag?: boolean;
   readonly tag?: string | undefined;
   /** A version range; the highest tag in it is synced. */
   readonly semver?: string | undefined;

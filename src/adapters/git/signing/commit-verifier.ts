@@ -1,0 +1,141 @@
+import { execFile } from "node:child_process";
+import { LRUCache } from "lru-cache";
+import { SourceError } from "../../../core/source-error.ts";
+import { readKeyFile } from "../key-file.ts";
+import type { ObjectStore } from "../object-store.ts";
+import { withPrivateFiles } from "../private-files.ts";
+import { requireProgram } from "../programs.ts";
+import { parseTrustedKeys } from "./trusted-keys.ts";
+
+const PROGRAM_TIMEOUT_MS = 30_000;
+/** A verdict is checked again after this time, because keys expire. */
+const VERDICT_TTL_MS = 600_000;
+const UNTRUSTED = "is not signed by a valid key in source.verify.keysFile";
+const ALTERED = "has a signature that does not match its content";
+
+interface VerifierOptions {
+  readonly keysFile: string;
+  readonly workDir: string;
+  readonly searchPath: string;
+}
+
+interface SignedCommit {
+  readonly signature: string;
+  /** The commit object without its signature: the bytes that were signed. */
+  readonly payload: Buffer;
+}
+
+/** Checks commit signatures with ssh-keygen and gpgv. Only the keys file is trusted, never the user's keyrings. */
+export class CommitVerifier {
+  readonly #options: VerifierOptions;
+  readonly #verified = new LRUCache<string, string>({ max: 100, ttl: VERDICT_TTL_MS });
+
+  constructor(options: VerifierOptions) {
+    this.#options = options;
+  }
+
+  /** @throws {SourceError} `unverified-commit`; `cannot-verify` or `program-missing` when there is no verdict. */
+  async verify(store: ObjectStore, commit: string): Promise<void> {
+    const { keysFile } = this.#options;
+    const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
+    if (this.#verified.get(commit) === keys) return;
+    const fault = await this.#findFault(splitSignature(await store.read(commit, "commit")), keys);
+    if (fault !== undefined)
+      throw new SourceError("unverified-commit", `commit ${commit} ${fault}`);
+    this.#verified.set(commit, keys);
+  }
+
+  async #findFault(commit: SignedCommit | undefined, keys: string): Promise<string | undefined> {
+    const { keysFile, workDir, searchPath } = this.#options;
+    const trusted = parseTrustedKeys(keys, keysFile);
+    if (commit === undefined) return "is not signed";
+    const { signature, payload } = commit;
+    const isSsh = signature.startsWith("-----BEGIN SSH SIGNATURE-----");
+    if (!isSsh && !signature.startsWith("-----BEGIN PGP SIGNATURE-----")) {
+      return "has a signature that is neither SSH nor OpenPGP";
+    }
+    const files = { signature, keys: isSsh ? trusted.allowedSigners : trusted.keyring };
+    if (files.keys.length === 0)
+      return `${UNTRUSTED}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
+    const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
+    const findFault = isSsh ? findSshFault : findOpenPgpFault;
+    return await withPrivateFiles(workDir, files, async (cwd) =>
+      findFault(async (...args) => runProgram(program, args, cwd, payload)),
+    );
+  }
+}
+
+/** @see https://git-scm.com/docs/gitformat-signature#_commit_signatures */
+function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
+  // Latin-1 keeps every byte, whatever the commit's encoding.
+  const text = Buffer.from(bytes).toString("latin1");
+  const [headers = ""] = text.split("\n\n", 1);
+  const found = /\ngpgsig ([^\n]*(?:\n [^\n]*)*)/.exec(headers);
+  if (found?.[1] === undefined) return undefined;
+  const payload = text.slice(0, found.index) + text.slice(found.index + found[0].length);
+  return {
+    signature: `${found[1].replaceAll("\n ", "\n")}\n`,
+    payload: Buffer.from(payload, "latin1"),
+  };
+}
+
+type Run = (...args: string[]) => Promise<{ readonly isOk: boolean; readonly stdout: string }>;
+
+async function findSshFault(run: Run): Promise<string | undefined> {
+  const found = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
+  const signature = ["-n", "git", "-s", "signature"];
+  for (const principal of found.isOk ? found.stdout.trim().split("\n") : []) {
+    if ((await run("-Y", "verify", "-f", "keys", "-I", principal, ...signature)).isOk)
+      return undefined;
+  }
+  const checked = await run("-Y", "check-novalidate", ...signature);
+  return checked.isOk ? untrusted(/SHA256:\S+/.exec(checked.stdout)?.[0]) : ALTERED;
+}
+
+/** gpgv can exit with 0 for an expired or revoked key, so its status lines decide. */
+async function findOpenPgpFault(run: Run): Promise<string | undefined> {
+  const { isOk, stdout } = await run(
+    "--homedir=.",
+    "--keyring=./keys",
+    "--status-fd=1",
+    "signature",
+    "-",
+  );
+  const results = [
+    ...stdout.matchAll(/(?:^|\n)\[GNUPG:\] (GOOD|BAD|ERR|EXP|EXPKEY|REVKEY)SIG (\w+)/g),
+  ];
+  if (results.length !== 1) return "has a malformed OpenPGP signature";
+  const [, result, key] = results[0] ?? [];
+  if (isOk && result === "GOOD") return undefined;
+  if (result === "REVKEY") return `is signed by revoked key ${key}`;
+  if (result === "EXPKEY") return `is signed by expired key ${key}`;
+  return result === "BAD" ? ALTERED : untrusted(key);
+}
+
+function untrusted(key: string | undefined): string {
+  return key === undefined ? UNTRUSTED : `${UNTRUSTED}: its key is ${key}`;
+}
+
+async function runProgram(
+  program: string,
+  args: readonly string[],
+  cwd: string,
+  input: Buffer,
+): ReturnType<Run> {
+  return await new Promise((resolve, reject) => {
+    const options = { cwd, env: {}, timeout: PROGRAM_TIMEOUT_MS, killSignal: "SIGKILL" } as const;
+    const child = execFile(program, args, options, (error, stdout, stderr) => {
+      const hasNoUser = stderr.startsWith("No user exists for uid");
+      if (error === null || (typeof error.code === "number" && !hasNoUser)) {
+        resolve({ isOk: error === null, stdout });
+        return;
+      }
+      const cause = hasNoUser ? stderr.trim() : (error.code ?? "it timed out or was killed");
+      reject(
+        new SourceError("cannot-verify", `cannot verify signatures with ${program}: ${cause}`),
+      );
+    });
+    // Some commands exit without reading their input.
+    child.stdin?.on("error", () => undefined).end(input);
+  });
+}

@@ -1,0 +1,43 @@
+import { SourceError } from "../../../core/source-error.ts";
+import { parsePktLines, textOfPkt } from "../pkt-line.ts";
+
+const QUOTE_LENGTH_MAX = 500;
+/** Larger responses are packs, which are not worth copying to look for an error. */
+const SCANNED_BYTES_MAX = 1024 * 1024;
+
+/** A server's text as one printable line. Mask it first: a credential that is cut in half is no longer recognized. */
+export function quoteServer(masked: string): string {
+  return masked
+    .replace(/[\s\p{C}]+/gu, " ")
+    .trim()
+    .slice(0, QUOTE_LENGTH_MAX)
+    .replace(/[. ]+$/, "");
+}
+
+/**
+ * The text of the `ERR` packet in a response, if it has one.
+ *
+ * @see https://git-scm.com/docs/pack-protocol#_pkt_line_format
+ */
+export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefined {
+  if (chunks.reduce((size, chunk) => size + chunk.length, 0) > SCANNED_BYTES_MAX) return undefined;
+  return parsePktLines(Buffer.concat(chunks))
+    ?.map(textOfPkt)
+    .find((text) => text.startsWith("ERR "))
+    ?.slice("ERR ".length);
+}
+
+/**
+ * An error that the server reported only as text.
+ *
+ * @param isOpening Whether it answered the first request. Later, "not found" is about an object and not the repository.
+ */
+export function serverError(url: string, masked: string, isOpening: boolean): SourceError {
+  const message = `${url}: the server reported an error: ${quoteServer(masked)}`;
+  if (isOpening && /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(masked)) {
+    return new SourceError("not-found", `${message}; check source.url`);
+  }
+  const isDenied =
+    isOpening && /denied|read.only|not (?:allowed|authorized)|permission/i.test(masked);
+  return new SourceError(isDenied ? "forbidden" : "unreachable", message);
+}

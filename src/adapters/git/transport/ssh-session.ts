@@ -1,0 +1,174 @@
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { SourceError } from "../../../core/source-error.ts";
+import { maskCredentials } from "../mask-credentials.ts";
+import { PKT_FLUSH } from "../pkt-line.ts";
+import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
+import type { ExchangeBudget } from "./transport.ts";
+
+const STDERR_LENGTH_MAX = 16 * 1024;
+/** ssh exits with this code for its own errors, and otherwise with the code of the remote command. */
+const SSH_FAILED = 255;
+const GOODBYE_TIMEOUT_MS = 2_000;
+
+interface SshCommand {
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  /** For messages. */
+  readonly url: string;
+  readonly silenceTimeoutMs: number;
+}
+
+/** One ssh process that runs a Git service: the server sends its advertisement, then answers one request. */
+export class SshSession {
+  readonly #command: SshCommand;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #output: AsyncIterator<Buffer>;
+  readonly #exitCode: Promise<number | null>;
+  #stderr = "";
+  #abortReason: SourceError | undefined;
+
+  constructor(command: SshCommand) {
+    this.#command = command;
+    const child = spawn(command.program, command.args, { cwd: command.cwd });
+    this.#child = child;
+    child.on("error", (error) => this.abort("unreachable", `cannot run ssh: ${error.message}`));
+    this.#output = child.stdout[Symbol.asyncIterator]();
+    this.#exitCode = new Promise((resolve) => {
+      child.on("close", resolve);
+    });
+    // When the server hangs up early, its exit code and stderr say more than EPIPE.
+    child.stdin.on("error", () => undefined);
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-STDERR_LENGTH_MAX);
+    });
+  }
+
+  /** Reads up to the first flush packet. */
+  async readAdvertisement(budget: ExchangeBudget): Promise<readonly Buffer[]> {
+    const chunks: Buffer[] = [];
+    let rest = Buffer.alloc(0);
+    for await (const chunk of this.#read(budget)) {
+      chunks.push(chunk);
+      rest = Buffer.concat([rest, chunk]);
+      while (rest.length >= PKT_FLUSH.length) {
+        const length = Number(`0x${rest.toString("latin1", 0, PKT_FLUSH.length)}`);
+        if (length === 0) return this.#checked(chunks, true);
+        if (Number.isNaN(length)) {
+          const said = quoteServer(maskCredentials(rest.toString("utf8")));
+          throw this.abort(
+            "unsupported",
+            `the server's login shell printed text instead of Git data: ${said}`,
+          );
+        }
+        if (length > rest.length) break;
+        rest = rest.subarray(length);
+      }
+    }
+    this.#checked(chunks, true);
+    throw await this.#failure(true);
+  }
+
+  /** Sends the only request and reads the response until ssh exits. */
+  async request(body: Buffer, budget: ExchangeBudget): Promise<readonly Buffer[]> {
+    this.#child.stdin.end(body);
+    const chunks: Buffer[] = [];
+    for await (const chunk of this.#read(budget)) chunks.push(chunk);
+    this.#checked(chunks, false);
+    if ((await this.#exitCode) !== 0) throw await this.#failure(false);
+    return chunks;
+  }
+
+  /** A flush packet says that no request follows; without it the server logs an error. */
+  async end(): Promise<void> {
+    if (this.#child.stdin.writable) this.#child.stdin.end(PKT_FLUSH);
+    const timer = setTimeout(() => this.abort("timed-out", "ssh did not exit"), GOODBYE_TIMEOUT_MS);
+    await this.#exitCode;
+    clearTimeout(timer);
+  }
+
+  /** Kills ssh. A pending read throws the returned error. */
+  abort(code: SourceError["code"], cause: string): SourceError {
+    this.#abortReason ??= new SourceError(code, `${this.#command.url}: ${cause}`);
+    this.#child.kill("SIGKILL");
+    // A ProxyCommand may outlive ssh and keep the pipes open.
+    for (const stream of this.#child.stdio) stream?.destroy();
+    return this.#abortReason;
+  }
+
+  async *#read({ timeoutMs, responseBytesMax }: ExchangeBudget): AsyncGenerator<Buffer> {
+    const total = this.#abortAfter(timeoutMs);
+    const silence = this.#abortAfter(this.#command.silenceTimeoutMs);
+    let size = 0;
+    try {
+      for (
+        let next = await this.#output.next();
+        next.done !== true;
+        next = await this.#output.next()
+      ) {
+        silence.refresh();
+        size += next.value.length;
+        if (size > responseBytesMax) {
+          throw this.abort("too-large", `the response is larger than ${responseBytesMax} bytes`);
+        }
+        yield next.value;
+      }
+      await this.#exitCode;
+    } catch (error) {
+      throw this.#abortReason ?? error;
+    } finally {
+      clearTimeout(total);
+      clearTimeout(silence);
+    }
+  }
+
+  #abortAfter(delayMs: number): NodeJS.Timeout {
+    return setTimeout(() => this.abort("timed-out", `timed out after ${delayMs / 1000}s`), delayMs);
+  }
+
+  #checked(chunks: readonly Buffer[], isOpening: boolean): readonly Buffer[] {
+    const said = findErrorPacket(chunks);
+    if (said !== undefined) throw serverError(this.#command.url, maskCredentials(said), isOpening);
+    return chunks;
+  }
+
+  async #failure(isOpening: boolean): Promise<SourceError> {
+    const { url } = this.#command;
+    const code = await this.#exitCode;
+    if (this.#abortReason !== undefined) return this.#abortReason;
+    const said = maskCredentials(this.#stderr).trim() || "the connection was closed";
+    return code === SSH_FAILED ? sshError(url, said) : serverError(url, said, isOpening);
+  }
+}
+
+/** OpenSSH has one exit code for all failures, and its messages are not translated. */
+function sshError(url: string, stderr: string): SourceError {
+  if (/HOST IDENTIFICATION HAS CHANGED|REVOKED HOST KEY/.test(stderr)) {
+    const fingerprint = /SHA256:[\w+/]+/.exec(stderr)?.[0];
+    const change = fingerprint === undefined ? "is revoked" : `has changed to ${fingerprint}`;
+    return new SourceError(
+      "host-key-rejected",
+      `${url}: the server's host key ${change}; ask its administrator for the current key before you update source.knownHostsFile`,
+    );
+  }
+  if (stderr.includes("Host key verification failed")) {
+    return new SourceError(
+      "host-key-rejected",
+      `${url}: the server's host key is unknown; get it with ssh-keyscan, check its fingerprint and add it to source.knownHostsFile`,
+    );
+  }
+  if (stderr.includes('Load key "identity"')) {
+    return new SourceError(
+      "unauthorized",
+      `${url}: source.sshKeyFile is not a valid SSH private key`,
+    );
+  }
+  if (/Permission denied \(|Too many authentication failures/.test(stderr)) {
+    return new SourceError(
+      "unauthorized",
+      `${url}: the server rejected the SSH key; check source.sshKeyFile and the user in source.url`,
+    );
+  }
+  const code = stderr.includes("timed out") ? "timed-out" : "unreachable";
+  return new SourceError(code, `${url}: ${quoteServer(stderr)}`);
+}

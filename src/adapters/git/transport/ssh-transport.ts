@@ -1,0 +1,146 @@
+import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
+import type { SshAddress } from "../../../core/source/address.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { readKeyFile } from "../key-file.ts";
+import { maskCredentials } from "../mask-credentials.ts";
+import { parseSigningKey } from "../parse-signing-key.ts";
+import { PKT_FLUSH, renderPktLine } from "../pkt-line.ts";
+import { withPrivateFiles } from "../private-files.ts";
+import { requireProgram } from "../programs.ts";
+import { SshSession } from "./ssh-session.ts";
+import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
+
+interface SshAccess {
+  readonly url: string;
+  readonly address: SshAddress;
+  /** Without it, ssh uses the user's own keys and agent. */
+  readonly keyFile: string | undefined;
+  /** Without it, ssh uses the user's and the system's known hosts. */
+  readonly knownHostsFile: string | undefined;
+  readonly workDir: string;
+  readonly searchPath: string;
+  readonly connectTimeoutMs: number;
+  readonly silenceTimeoutMs: number;
+}
+
+/** Options on the command line override ssh_config, so no configuration file can turn the host key check off. */
+const OPTIONS = [
+  "StrictHostKeyChecking=yes",
+  "NoHostAuthenticationForLocalhost=no",
+  "VerifyHostKeyDNS=no",
+  "UpdateHostKeys=no",
+  // A shared connection would skip both the host key check and our key.
+  "ControlPath=none",
+  "BatchMode=yes",
+  "PreferredAuthentications=publickey",
+  "RequestTTY=no",
+  "ForwardAgent=no",
+  "ForwardX11=no",
+  "ClearAllForwardings=yes",
+  "LogLevel=ERROR",
+];
+const KEY_OPTIONS = ["IdentityFile=identity", "IdentitiesOnly=yes", "IdentityAgent=none"];
+const KNOWN_HOSTS_OPTIONS = ["UserKnownHostsFile=known_hosts", "GlobalKnownHostsFile=/dev/null"];
+
+/**
+ * Git over the ssh program, one operation at a time. SSH and smart HTTP carry the same packets: a GET starts a session and
+ * returns its advertisement, and the POST that follows is written to that session.
+ *
+ * @see https://git-scm.com/docs/pack-protocol#_ssh_transport
+ */
+export class SshTransport implements Transport {
+  readonly #access: SshAccess;
+  #session: SshSession | undefined;
+  #isClosed = false;
+
+  constructor(access: SshAccess) {
+    this.#access = access;
+  }
+
+  client(budget: ExchangeBudget): HttpClient {
+    return { request: async (request) => await this.#request(request, budget) };
+  }
+
+  mask(text: string): string {
+    return maskCredentials(text);
+  }
+
+  async release(): Promise<void> {
+    await this.#session?.end();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#session?.abort("unreachable", "the connection is closed");
+    await this.release();
+  }
+
+  async #request(request: GitHttpRequest, budget: ExchangeBudget): Promise<GitHttpResponse> {
+    const ok = { url: request.url, statusCode: 200, statusMessage: "" };
+    if (request.method === "POST") {
+      if (this.#session === undefined)
+        throw new Error("a Git request came before the advertisement");
+      const chunks = await this.#session.request(await bytesOf(request.body), budget);
+      return { ...ok, headers: {}, body: bodyFrom(chunks) };
+    }
+    const service = request.url.endsWith("git-receive-pack")
+      ? "git-receive-pack"
+      : "git-upload-pack";
+    const args = sshArguments(this.#access, service, request.headers?.["Git-Protocol"]);
+    const chunks = await this.#connect(args, budget);
+    return {
+      ...ok,
+      headers: { "content-type": `application/x-${service}-advertisement` },
+      body: bodyFrom([renderPktLine(`# service=${service}\n`), PKT_FLUSH, ...chunks]),
+    };
+  }
+
+  /** ssh ignores a key that others can read, as in a Secret volume, so it gets a private copy until it has logged in. */
+  async #connect(args: readonly string[], budget: ExchangeBudget): Promise<readonly Buffer[]> {
+    const { url, keyFile, knownHostsFile, workDir, searchPath, silenceTimeoutMs } = this.#access;
+    await this.release();
+    const program = await requireProgram("ssh", searchPath);
+    const files = {
+      identity: keyFile && (await readIdentity(keyFile)),
+      known_hosts:
+        knownHostsFile &&
+        (await readKeyFile(knownHostsFile, "source.knownHostsFile", "host-key-rejected")),
+    };
+    return await withPrivateFiles(workDir, files, async (cwd) => {
+      if (this.#isClosed) throw new SourceError("unreachable", `${url}: the connection is closed`);
+      this.#session = new SshSession({ program, args, cwd, url, silenceTimeoutMs });
+      return await this.#session.readAdvertisement(budget);
+    });
+  }
+}
+
+function sshArguments(
+  access: SshAccess,
+  service: string,
+  protocol: string | undefined,
+): readonly string[] {
+  const { user, host, port, path } = access.address;
+  const options = [
+    ...OPTIONS,
+    `ConnectTimeout=${Math.ceil(access.connectTimeoutMs / 1000)}`,
+    `SetEnv=GIT_PROTOCOL=${protocol ?? "version=0"}`,
+    ...(access.keyFile === undefined ? [] : KEY_OPTIONS),
+    ...(access.knownHostsFile === undefined ? [] : KNOWN_HOSTS_OPTIONS),
+    ...(user === undefined ? [] : [`User=${user}`]),
+    ...(port === undefined ? [] : [`Port=${port}`]),
+  ];
+  // The server passes the command to a shell. This is Git's own quoting, which git-shell and the forges parse.
+  const command = `${service} '${path.replace(/['!]/g, String.raw`'\$&'`)}'`;
+  return [...options.flatMap((option) => ["-o", option]), "--", host, command];
+}
+
+/** Names the mistakes that ssh would only report as "Permission denied". */
+async function readIdentity(path: string): Promise<string> {
+  const text = await readKeyFile(path, "source.sshKeyFile", "unauthorized");
+  const { kind } = parseSigningKey(text);
+  if (kind !== "passphrase" && kind !== "public") return text;
+  throw new SourceError(
+    "unauthorized",
+    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; source.sshKeyFile must be a private key without a passphrase`,
+  );
+}

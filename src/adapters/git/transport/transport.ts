@@ -1,0 +1,35 @@
+import type { HttpClient } from "isomorphic-git";
+import { isSshUrl } from "../../../core/source/address.ts";
+
+/** The limits of one request. */
+export interface ExchangeBudget {
+  readonly responseBytesMax: number;
+  /** The whole request, redirects included. */
+  readonly timeoutMs: number;
+}
+
+/** Carries Git's smart HTTP requests, the only kind isomorphic-git makes, to one repository. Throws `SourceError`. */
+export interface Transport {
+  client(budget: ExchangeBudget): HttpClient;
+  /** Removes the credentials in use from a text. */
+  mask(text: string): string;
+  /** Called after each operation, to end a connection that it left open. */
+  release?(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** isomorphic-git rejects SSH URLs. The SSH transport knows its own address and ignores this placeholder. */
+export function libraryUrl(url: string): string {
+  return isSshUrl(url) ? "https://ssh.invalid/repository" : url;
+}
+
+export async function* bodyFrom(chunks: readonly Uint8Array[]): AsyncIterableIterator<Uint8Array> {
+  yield* chunks;
+}
+
+export async function bytesOf(body: AsyncIterable<Uint8Array> | undefined): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  // The library passes an array where its type promises an iterator; `for await` takes both.
+  for await (const chunk of body ?? bodyFrom([])) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
