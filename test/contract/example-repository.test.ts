@@ -147,7 +147,8 @@ test.each([
   await mkdir(join(folder, there));
   const source = new LocalRepository({
     folder: join(folder, "repository"),
-    branch: "main",
+    ref: { branch: "main" },
+    verifier: undefined,
     path: ".",
     kustomize: new Kustomize({ workFolder: join(folder, "kustomize"), searchPath: "" }),
     clock: createSystemClock(),

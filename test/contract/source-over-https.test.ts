@@ -215,9 +215,7 @@ describe("a source behind https", { timeout: 60_000 }, () => {
   });
 
   test.each([
-    { url: "git@github.com:team/shop.git", message: /ssh is not read.*https:\/\// },
-    { url: "ssh://git@github.com/team/shop.git", message: /ssh is not read/ },
-    { url: "github.com:team/shop", message: /ssh is not read/ },
+    { url: "ssh://localhost", message: /invalid SSH URL/ },
     { url: "git://example.com/shop.git", message: /git:\/\/ is not read/ },
     { url: "file:///srv/shop.git", message: /file:\/\/ is not read/ },
     { url: "http://example.com/shop.git", message: /plain http is read on loopback only/ },

@@ -48,7 +48,7 @@ export interface ServedWorld extends GitWorld {
 /** Repositories in folders, opened as folders. */
 export async function makeFolderWorld(): Promise<GitWorld> {
   const root = await mkdtemp(join(tmpdir(), "folder-world-"));
-  return makeWorld({ name: "a folder", root, urlOf: (name) => name, caFile: undefined });
+  return makeWorld({ name: "a folder", root, urlOf: (name) => name, config: {} });
 }
 
 /** The same repositories behind Git's HTTP server. */
@@ -61,7 +61,7 @@ export async function makeServedWorld(
     name: "https",
     root,
     urlOf: (name) => `${server.url}/${name}`,
-    caFile: server.caFile,
+    config: { caFile: server.caFile },
   });
   return {
     ...world,
@@ -73,13 +73,13 @@ export async function makeServedWorld(
   };
 }
 
-function makeWorld(place: {
+export function makeWorld(place: {
   readonly name: string;
   readonly root: string;
   readonly urlOf: (name: string) => string;
-  readonly caFile: string | undefined;
+  readonly config: Partial<SourceConfig>;
 }): GitWorld {
-  const { name, root, urlOf, caFile } = place;
+  const { name, root, urlOf } = place;
   const opened: { close(): Promise<void> }[] = [];
   const counts = { repositories: 0, workDirs: 0 };
 
@@ -105,7 +105,8 @@ function makeWorld(place: {
       username: undefined,
       tokenFile: undefined,
       tokenEnv: undefined,
-      caFile,
+      caFile: undefined,
+      ...place.config,
       ...options.config,
     };
   }
