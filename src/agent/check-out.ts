@@ -4,8 +4,8 @@ import { buildGraph } from "../core/graph/build-graph.ts";
 import type { PodTemplates } from "../core/graph/find-pod-specs.ts";
 import { assembleManifests } from "../core/manifest/assemble-manifests.ts";
 import type { LeftOut, Lint, ScopeOf } from "../core/manifest/manifest.ts";
-import { parseFile } from "../core/manifest/parse-file.ts";
-import { isTextNeeded, type SelectedFiles, selectFiles } from "../core/manifest/select-files.ts";
+import type { Selection } from "../core/manifest/select-files.ts";
+import { decodeManifest } from "../core/manifest/text-encoding.ts";
 import type { TreeEntry } from "../core/manifest/tree-entry.ts";
 import type {
   FileContent,
@@ -19,6 +19,7 @@ import type { VersionPaths } from "../core/rollout/declared-version.ts";
 import { SourceError } from "../core/source-error.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
+import { parseFileAsync, selectSource } from "./source-files.ts";
 
 /** Blobs read at the same time. */
 const READS_MAX = 32;
@@ -76,24 +77,19 @@ export interface GroupKind {
  * @throws {SourceError} when the repository does not give the commit out.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {
-  const entries = await options.source.readTree(commit);
-  if (entries.length === 0 && options.path !== ".") {
-    return { ok: false, problems: [missingFolder(commit, options.path)], leftOut: [] };
-  }
-  const texts = await readTexts(entries.filter(isTextNeeded), options.source);
-  const selected = selectFiles(entries, {
-    path: options.path,
-    reportsPath: options.reportsPath,
-    textOf: (path) => texts.get(path),
-  });
-  const files = selected.ok ? selected.value : selected.rest;
-  const content = await readContent(commit, files, options);
+  const selected = await selectSource(commit, options);
+  const content = await readContent(commit, selected, options);
+  const charts = selected.chartRoots.map((where) => ({
+    where,
+    what: "Helm charts are not supported",
+    expected: "rendered manifests",
+  }));
   return assemble(
     commit,
     {
       ...content,
-      lints: [...files.lints, ...content.lints],
-      problems: [...(selected.ok ? [] : selected.problems), ...content.problems],
+      leftOut: [...selected.unread, ...content.leftOut],
+      problems: [...selected.problems, ...charts, ...content.problems],
     },
     options,
   );
@@ -126,36 +122,14 @@ async function assemble(
   return { ok: true, value: { desired, lints, leftOut, unknownKinds } };
 }
 
-/** A wrong path must not look like a stack that wants nothing. */
-function missingFolder(commit: string, path: string): Problem {
-  return {
-    where: path,
-    what: `commit ${commit.slice(0, 10)} has no such folder`,
-    expected: "the stack's folder as source.path in the configuration",
-  };
-}
-
 /** The distinct kinds of manifests, for asking the cluster once for each. */
 export function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
   return [...new Map(written.map(({ id }) => [kindKey(id), id] as const)).values()];
 }
 
-async function readTexts(
-  entries: readonly TreeEntry[],
-  source: SourcePort,
-): Promise<ReadonlyMap<string, string>> {
-  const limit = pLimit(READS_MAX);
-  const texts = await Promise.all(
-    entries.map(async ({ path, oid }) =>
-      limit(async () => [path, await source.readText(oid)] as const),
-    ),
-  );
-  return new Map(texts);
-}
-
 async function readContent(
   commit: string,
-  selected: SelectedFiles,
+  selected: Selection,
   options: CheckOutOptions,
 ): Promise<JoinedContent> {
   const limit = pLimit(READS_MAX);
@@ -178,9 +152,10 @@ async function readFile(
   const key = `${path}\n${entry.oid}`;
   const known = options.cache.files.get(key);
   if (known !== undefined) return known;
-  const parsed = await orProblem(path, async () =>
-    parseFile({ path, text: await options.source.readText(entry.oid) }),
-  );
+  const parsed = await orProblem(path, async () => {
+    const text = decodeManifest(path, await options.source.readBytes(entry.oid));
+    return text.ok ? parseFileAsync({ path, text: text.value }) : { ...text, rest: [] };
+  });
   options.cache.files.set(key, parsed);
   return parsed;
 }
@@ -207,7 +182,7 @@ async function readBuild(
   const parsed = await orProblem(path, async () => {
     const built = await options.source.buildKustomization(build);
     return built.kind === "built"
-      ? parseFile({ path, text: built.text })
+      ? parseFileAsync({ path, text: built.text })
       : { ok: false, problems: [buildProblem(path, built.message)], rest: [] };
   });
   // A program that is missing may come; what a commit says does not change.

@@ -16,12 +16,14 @@ export function openManifestFiles(
   };
 }
 
-/** What is too large to be read is not edited either. */
+/** Only UTF-8 files of up to 4 MiB are edited. */
 async function readText({ setup }: Stack, oid: string): Promise<string | undefined> {
   try {
     return await setup.ports.source.readText(oid);
   } catch (error) {
-    if (error instanceof SourceError && error.code === "too-large") return undefined;
+    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code)) {
+      return undefined;
+    }
     throw error;
   }
 }

@@ -119,7 +119,7 @@ function addOrders(program: Program): void {
   program
     .command("validate")
     .description("check the configuration and the manifests; needs no cluster")
-    .argument("[path]", "a folder with manifests instead of the stacks' sources");
+    .argument("[path]", "a folder or file with manifests instead of the stacks' sources");
   program
     .command("suspend")
     .description("hold a stack still: it is looked at, and nothing of it is written")

@@ -10,6 +10,8 @@ export interface LoadedConfig {
   readonly config: AgentConfig;
   /** The stacks that the command is about. */
   readonly stacks: readonly StackConfig[];
+  /** There is no configuration file, so the stack has only defaults. */
+  readonly isDefault?: boolean;
 }
 
 /** A folder of manifests as one stack; in a check-out of manifests there is no config file. */
@@ -40,7 +42,7 @@ export async function loadConfig(
     const what = `no stack is named ${options.stack ?? ""}`;
     return { ok: false, problems: [{ where: "--stack", what, expected: `one of: ${names}` }] };
   }
-  return { ok: true, value: { config, stacks } };
+  return { ok: true, value: { config, stacks, isDefault: read.value === undefined } };
 }
 
 function tellDefaults(file: string, { stacks }: AgentConfig, { log }: Pick<Outside, "log">): void {

@@ -6,7 +6,7 @@ import type { DemoStage } from "../ports/demo-stage.ts";
 import type { LeasePort } from "../ports/lease-port.ts";
 import type { LogPort } from "../ports/log-port.ts";
 import type { SchedulePort } from "../ports/schedule-port.ts";
-import type { SourcePort } from "../ports/source-port.ts";
+import type { LocalPath, SourcePort } from "../ports/source-port.ts";
 import type { WorkTreePort } from "../ports/work-tree-port.ts";
 import type { PreviewOf } from "./command.ts";
 import type { Palette } from "./palette.ts";
@@ -52,7 +52,7 @@ export interface Outside {
   /** The repository alone. @throws {SourceError} */
   readonly openSource: (config: AgentConfig, stack: StackConfig) => SourcePort;
   /** A folder of the working tree in place of a repository, opened anew at each call; or what is wrong with its name. */
-  readonly findFolder: (folder: string) => Promise<Parsed<() => SourcePort>>;
+  readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**
    * The files of a working tree: of the folder that a person typed, else of the source where that is a folder with one, else of the
    * present folder. Or what is wrong with the folder's name.

@@ -163,7 +163,9 @@ async function findPlanProblems(
     return [{ where: "--path", what: `is of one stack, and there are ${stacks.length}`, expected }];
   }
   const found = await findFolder(folder);
-  return found.ok ? [] : found.problems;
+  if (!found.ok) return found.problems;
+  const expected = "the root folder of the repository";
+  return found.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];
 }
 
 /** What the agent last wrote into the stacks' parents. */

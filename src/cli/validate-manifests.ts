@@ -25,14 +25,22 @@ type Validate = Extract<Command, { name: "validate" }>;
  */
 export async function validateManifests(
   command: Validate,
-  { config, stacks }: LoadedConfig,
+  { config, stacks, isDefault }: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
   const { path } = command;
   const folder = path === undefined ? undefined : await outside.findFolder(path);
   if (folder?.ok === false) return showProblems(command, folder.problems, outside);
-  const checked = await checkOutAll(stacks, (stack) =>
-    folder === undefined ? outside.openSource(config, stack) : folder.value(),
+  const local = new Map(
+    stacks.map((stack) => {
+      const opened = folder?.value.open(isDefault === true ? undefined : stack.source.path);
+      const source = { ...stack.source, path: opened?.path ?? stack.source.path };
+      return [{ ...stack, source }, opened?.source];
+    }),
+  );
+  const checked = await checkOutAll(
+    [...local.keys()],
+    (stack) => local.get(stack) ?? outside.openSource(config, stack),
   );
   const values = checked.flatMap((each) => (each.ok ? [each.value] : []));
   const remarks = values.flatMap(({ lints, desired }) => [

@@ -8,6 +8,16 @@ export type BuiltKustomization =
   | { readonly kind: "built"; readonly text: string }
   | { readonly kind: "failed"; readonly message: string };
 
+/** A folder or file of the working tree that stands in for a stack's source. */
+export interface LocalPath {
+  readonly isFile: boolean;
+  /**
+   * The source, and the stack's path in it. With a configured `stackPath`, a folder is either that path or the
+   * repository's root. Otherwise the folder or file is the whole stack.
+   */
+  open(stackPath: string | undefined): { readonly source: SourcePort; readonly path: string };
+}
+
 /** One branch of one repository, read only. Every method throws `SourceError`. */
 export interface SourcePort {
   /** Asks the remote for the branch's tip and fetches it when it is new. The commit's id, 40 hex digits. */
@@ -16,9 +26,9 @@ export interface SourcePort {
   readTree(commit: string): Promise<readonly TreeEntry[]>;
   /** All entries of the commit's tree, also those outside the stack's path. An entry's `oid` is a hash of its content. */
   readRepositoryTree(commit: string): Promise<readonly TreeEntry[]>;
-  /** A blob's exact bytes. For a symlink: its target. */
+  /** A blob's exact bytes; throws `too-large` over 128 MiB. For a symlink: its target. */
   readBytes(blob: string): Promise<Uint8Array>;
-  /** A blob as UTF-8 text; throws `too-large` over 4 MiB. For a symlink: its target. */
+  /** A blob as UTF-8 text, for editing; throws `too-large` over 4 MiB. For a symlink: its target. */
   readText(blob: string): Promise<string>;
   readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }>;
   /**

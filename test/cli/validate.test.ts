@@ -32,7 +32,7 @@ describe("`validate` of a folder without a configuration", () => {
       code: 0,
       stdout:
         "2 objects in 1 stack, no problem\n" +
-        "2 files left out, they hold no Kubernetes object: open.yaml:2:1 (does not parse: wrong indentation), values.yaml\n",
+        "2 files skipped: open.yaml:2:1 (not read: not valid YAML: wrong indentation), values.yaml (no Kubernetes objects); pruning is held until unread files are fixed or listed in .lockstepignore\n",
     });
     expect(stderr).toContain("there is no agent.config.yaml");
     expect(stderr).toContain("namespace default");
@@ -91,7 +91,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
       'case.yaml:2:1: unknown key "Kind" in a Kubernetes object; did you mean "kind"?',
       "twin.yaml:1:1: ConfigMap/default/a is already written at a.yaml:1:1",
       "ConfigMap/default/l waits for itself",
-      "1 file left out, it holds no Kubernetes object: values.yaml",
+      "1 file skipped: values.yaml (no Kubernetes objects)",
     ]) {
       expect(stderr).toContain(text);
     }

@@ -52,8 +52,8 @@ describe.each([
     expect(briefTree(await source.readTree(commit))).toEqual(["file a/b/c.yaml", "file a/d.yaml"]);
   });
 
-  test.each(["missing", "file.yaml", "a/file.yaml/x"])(
-    "a path that is no folder is not-found: %s",
+  test.each(["missing", "a/file.yaml/x"])(
+    "a path that does not exist is not-found: %s",
     async (path) => {
       const { folder, url } = await world.makeRepository();
       const commit = await commitFiles(folder, { files: { "a/file.yaml": "1", "file.yaml": "1" } });
@@ -178,7 +178,7 @@ describe.each([
     expect(await textAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
   });
 
-  test("lists one entry over the limit and no more, and gives up on a tree that contains itself many times", async () => {
+  test("lists a large tree in full, and gives up on a tree that contains itself many times", async () => {
     const { folder, url } = await world.makeRepository();
     const blob = (await git(folder, ["hash-object", "-w", "--stdin"])).trim();
     const files = await makeTree(folder, 300, `100644 blob ${blob}`);
@@ -198,7 +198,7 @@ describe.each([
     await git(folder, ["update-ref", "refs/heads/main", commit]);
     const source = world.openSource(url, { config: { path: "wide" } });
     await source.findTip();
-    expect(await source.readTree(commit)).toHaveLength(50_001);
+    expect(await source.readTree(commit)).toHaveLength(90_000);
     const bombed = world.openSource(url, { config: { path: "bomb" } });
     await bombed.findTip();
     await expect(bombed.readTree(commit)).rejects.toMatchObject({ code: "too-large" });

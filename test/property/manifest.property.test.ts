@@ -4,7 +4,6 @@ import { assembleManifests } from "../../src/core/manifest/assemble-manifests.ts
 import { base64Of } from "../../src/core/manifest/base64-of.ts";
 import { parseFile } from "../../src/core/manifest/parse-file.ts";
 import { parseYaml } from "../../src/core/manifest/parse-yaml.ts";
-import { resolveSymlink } from "../../src/core/manifest/resolve-symlink.ts";
 import { selectFiles } from "../../src/core/manifest/select-files.ts";
 import type { TreeEntry } from "../../src/core/manifest/tree-entry.ts";
 import type { WrittenManifest } from "../../src/core/manifest/written-manifest.ts";
@@ -101,11 +100,9 @@ describe("the law: nothing throws on arbitrary YAML text", () => {
             reportsPath: "reports",
             textOf: (each) => (each.includes("link") ? target : text),
           });
-          const unknown = selected.ok
-            ? selected.value.plain.filter(
-                ({ path: each }) => !paths.some((known) => known === each),
-              )
-            : [];
+          const unknown = selected.plain.filter(
+            ({ path: each }) => !paths.some((known) => known === each),
+          );
           expect(unknown).toEqual([]);
         },
       ),
@@ -170,18 +167,6 @@ test("the desired state does not depend on the order of files", () => {
   fc.assert(
     fc.property(shuffled, ([written, again]) => {
       expect(assembleManifests(again, options)).toEqual(assembleManifests(written, options));
-    }),
-  );
-});
-
-test("a resolved symlink is a plain path inside the repository", () => {
-  const step = fc.constantFrom("a", "b", "..", ".", "", "c.yaml");
-  const path = fc.array(fc.constantFrom("a", "b"), { minLength: 1, maxLength: 3 });
-  fc.assert(
-    fc.property(path, fc.array(step, { maxLength: 6 }), (steps, target) => {
-      const found = resolveSymlink({ path: steps.join("/"), target: target.join("/") });
-      if (found === undefined || found === ".") return;
-      expect(found.split("/").filter((each) => ["", ".", ".."].includes(each))).toEqual([]);
     }),
   );
 });

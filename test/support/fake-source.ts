@@ -3,6 +3,13 @@ import type { TreeEntry } from "../../src/core/manifest/tree-entry.ts";
 import { SourceError } from "../../src/core/source-error.ts";
 import type { BuiltKustomization, Relation, SourcePort } from "../../src/ports/source-port.ts";
 
+/** A file's content, a symlink's target, or a submodule's commit. */
+export type FakeEntry =
+  | string
+  | Buffer
+  | { readonly symlink: string }
+  | { readonly submodule: string };
+
 /** A repository in memory with one branch. Nobody knows how its commits are related, unless `relation` says so. */
 export class FakeSource implements SourcePort {
   tip = "";
@@ -13,15 +20,20 @@ export class FakeSource implements SourcePort {
   readonly requests: string[] = [];
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #trees = new Map<string, readonly TreeEntry[]>();
-  readonly #texts = new Map<string, string>();
+  readonly #blobs = new Map<string, Buffer>();
   readonly #watchers = new Set<() => void>();
 
   /** Commits these files, path to text, as the whole tree. @returns the commit's id. */
-  commit(files: Readonly<Record<string, string>>): string {
-    const entries = Object.entries(files).map(([path, text]): TreeEntry => {
-      const oid = idOf(text);
-      this.#texts.set(oid, text);
-      return { path, kind: "file", oid };
+  commit(files: Readonly<Record<string, FakeEntry>>): string {
+    const entries = Object.entries(files).map(([path, entry]): TreeEntry => {
+      if (typeof entry === "object" && "submodule" in entry) {
+        return { path, kind: "submodule", oid: entry.submodule };
+      }
+      const isLink = typeof entry === "object" && "symlink" in entry;
+      const bytes = Buffer.from(isLink ? entry.symlink : entry);
+      const oid = idOf(bytes);
+      this.#blobs.set(oid, bytes);
+      return { path, kind: isLink ? "symlink" : "file", oid };
     });
     this.tip = idOf(JSON.stringify(files));
     this.#trees.set(this.tip, entries);
@@ -51,12 +63,13 @@ export class FakeSource implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    return Buffer.from(await this.readText(blob));
+    await this.#ask("blob");
+    return this.#blobs.get(blob) ?? Buffer.alloc(0);
   }
 
   async readText(blob: string): Promise<string> {
     await this.#ask("blob");
-    return this.#texts.get(blob) ?? "";
+    return this.#blobs.get(blob)?.toString() ?? "";
   }
 
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
@@ -90,6 +103,6 @@ export class FakeSource implements SourcePort {
   }
 }
 
-function idOf(text: string): string {
+function idOf(text: string | Buffer): string {
   return createHash("sha1").update(text).digest("hex");
 }

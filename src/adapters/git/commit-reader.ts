@@ -1,6 +1,8 @@
+import { plainFolder } from "../../core/manifest/folder-path.ts";
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { BuiltKustomization } from "../../ports/source-port.ts";
+import { editableText } from "../files/file-content.ts";
 import type { Kustomize } from "../files/kustomize.ts";
 import { BlobReader } from "./blob-reader.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
@@ -36,17 +38,19 @@ export class CommitReader {
     return commit;
   }
 
-  /** The entries below `path`. Throws `not-found` when the commit has no such folder. */
+  /** The entries at or below `path`. Throws `not-found` when the commit has no such path. */
   async readTree(id: string, path: string): Promise<readonly TreeEntry[]> {
     const { tree } = await this.readCommit(id);
-    const oid = await this.#trees.findFolder(tree, path);
-    if (oid === undefined) {
+    const found = await this.#trees.find(tree, path);
+    if (found === undefined) {
       throw new SourceError(
         "not-found",
-        `commit ${id} has no folder ${path}: check source.path of the stack`,
+        `commit ${id} has no folder or file ${path}: check source.path of the stack`,
       );
     }
-    return await this.#trees.list({ oid, path });
+    const { kind, oid } = found;
+    const at = { oid, path: plainFolder(path) };
+    return kind === "folder" ? await this.#trees.list(at) : [{ ...at, kind }];
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
@@ -54,7 +58,7 @@ export class CommitReader {
   }
 
   async readText(blob: string): Promise<string> {
-    return await this.#blobs.readText(blob);
+    return editableText(await this.#blobs.readBytes(blob));
   }
 
   async readParents(id: string): Promise<readonly string[] | undefined> {

@@ -20,7 +20,7 @@ export function openPreviewed(
 ): SourcePort {
   const { ref, folder } = preview;
   if (folder !== undefined) {
-    return layFolderOver(openSource(config, surroundings), new FolderSource(folder));
+    return layFolderOver(openSource(config, surroundings), new FolderSource(folder, config.path));
   }
   if (ref === undefined) return openSource(config, surroundings);
   return COMMIT.test(ref)

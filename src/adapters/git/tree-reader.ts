@@ -4,8 +4,7 @@ import { SourceError } from "../../core/source-error.ts";
 import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
-/** One more than the core takes, so that it can say "more than". */
-const ENTRIES_MAX = 50_001;
+const ENTRIES_MAX = 500_000;
 /** A tree may name itself many times over; without this bound ten small objects would keep us busy for ever. */
 const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
@@ -39,23 +38,21 @@ export class TreeReader {
     this.#store = store;
   }
 
-  /** The id of the tree at `path` (`.` is the root), or `undefined` when there is no such folder. */
-  async findFolder(root: string, path: string): Promise<string | undefined> {
-    let oid = root;
+  /** What is at `path` (`.` is the root), or `undefined`. Symlinks are not followed. */
+  async find(root: string, path: string): Promise<Named | undefined> {
+    let found: Named | undefined = { name: "", kind: "folder", oid: root };
     for (const name of path.split("/").filter((part) => part !== "" && part !== ".")) {
-      // oxlint-disable-next-line no-await-in-loop -- each folder is found in the one before
-      const entries = await this.#read({ prefix: "", oid, depth: 0 });
-      const next = entries.find((entry) => entry.name === name && entry.kind === "folder");
-      if (next === undefined) return undefined;
-      oid = next.oid;
+      if (found?.kind !== "folder") return undefined;
+      const entries = await this.#read({ prefix: "", oid: found.oid, depth: 0 });
+      found = entries.find((entry) => entry.name === name);
     }
-    return oid;
+    return found;
   }
 
   /**
-   * All files, symlinks and submodules below a tree, folder by folder, at most 50,001.
+   * All files, symlinks and submodules below a tree, folder by folder. Never a partial list: missing files would be pruned.
    *
-   * @throws {SourceError} `too-large` for more than 100,000 folders or a depth over 200; `unsupported` for names that are not UTF-8.
+   * @throws {SourceError} `too-large` for more than 500,000 files, 100,000 folders or a depth over 200; `unsupported` for names that are not UTF-8.
    */
   async list(tree: { readonly oid: string; readonly path: string }): Promise<readonly TreeEntry[]> {
     const prefix = tree.path === "." || tree.path === "" ? "" : `${tree.path}/`;
@@ -70,7 +67,7 @@ export class TreeReader {
   async #walk(start: Folder): Promise<readonly TreeEntry[]> {
     const found: TreeEntry[] = [];
     const open: Folder[] = [start];
-    for (let visited = 0; open.length > 0 && found.length < ENTRIES_MAX; visited += 1) {
+    for (let visited = 0; open.length > 0; visited += 1) {
       const folder = open.pop() ?? start;
       if (visited === FOLDERS_MAX || folder.depth > DEPTH_MAX) {
         throw new SourceError(
@@ -85,8 +82,11 @@ export class TreeReader {
         if (kind === "folder") open.push({ prefix: `${path}/`, oid, depth: folder.depth + 1 });
         else found.push({ path, kind, oid });
       }
+      if (found.length > ENTRIES_MAX) {
+        throw new SourceError("too-large", `the tree has more than ${ENTRIES_MAX} files`);
+      }
     }
-    return found.slice(0, ENTRIES_MAX);
+    return found;
   }
 
   async #read(folder: Folder): Promise<readonly Named[]> {
@@ -107,7 +107,7 @@ function nameEntry(entry: StoredEntry, prefix: string): Named {
   if (!isSafe || name.toLowerCase() === ".git" || !bytes.equals(Buffer.from(name, "utf8"))) {
     throw new SourceError(
       "unsupported",
-      `${prefix}${name}: a file name that is not UTF-8 or that Git forbids, rename it`,
+      `${prefix}${name}: the file name is not UTF-8 or is forbidden by Git; rename it`,
     );
   }
   return { name, kind: kindOf(entry, `${prefix}${name}`), oid: entry.oid };

@@ -1,7 +1,7 @@
 import { isJsonObject, listAt } from "../object/json.ts";
 import { foldersAbove } from "./folder-path.ts";
 import { parseYaml } from "./parse-yaml.ts";
-import { resolveSymlink } from "./resolve-symlink.ts";
+import type { SourceTree } from "./source-tree.ts";
 
 /** Which of the folders with a kustomization are built. */
 export interface KustomizeChoice {
@@ -12,7 +12,7 @@ export interface KustomizeChoice {
 }
 
 /** The fields of a kustomization that may name other folders. */
-const REFERENCES = ["resources", "bases", "components"] as const;
+const REFERENCES = ["resources", "bases", "components", "generators", "transformers"] as const;
 
 /**
  * Decides which folders with a kustomization are built on their own. A folder that another one
@@ -23,12 +23,15 @@ const REFERENCES = ["resources", "bases", "components"] as const;
  * @param kustomizations - The text of each kustomization, by folder; at most some thousand.
  * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
  */
-export function chooseKustomizeRoots(kustomizations: ReadonlyMap<string, string>): KustomizeChoice {
+export function chooseKustomizeRoots(
+  kustomizations: ReadonlyMap<string, string>,
+  tree: SourceTree,
+): KustomizeChoice {
   const folders = [...kustomizations.keys()].toSorted();
   const direct = new Map(
     Array.from(kustomizations, ([folder, text]) => [
       folder,
-      new Set(referencesOf(folder, text).filter((each) => kustomizations.has(each))),
+      new Set(referencesOf(folder, text, tree).filter((each) => kustomizations.has(each))),
     ]),
   );
   const reached = new Map(folders.map((folder) => [folder, reachedFrom(folder, direct)]));
@@ -54,15 +57,14 @@ function isPartOf(folder: string, user: string, reached: Reached): boolean {
 }
 
 /** Paths inside the repository that a kustomization names. One that is no YAML names none: kustomize will say why. */
-function referencesOf(folder: string, text: string): readonly string[] {
+function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
   const [document] = parseYaml(text);
   const value = document?.value;
   if (!isJsonObject(value)) return [];
   return REFERENCES.flatMap((field) => listAt(value, field)).flatMap((target) => {
     if (typeof target !== "string") return [];
-    const inFolder = folder === "." ? "kustomization" : `${folder}/kustomization`;
-    const path = resolveSymlink({ path: inFolder, target });
-    return path === undefined ? [] : [path];
+    const found = tree.resolve(`${folder}/${target}`);
+    return found.kind === "folder" ? [found.path] : [];
   });
 }
 

@@ -8,7 +8,14 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from "yaml";
-import { isJsonList, isJsonObject, type Json, type JsonObject, type Step } from "../object/json.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../object/json.ts";
 import { keyText } from "./key-text.ts";
 import type { PlainScalar } from "./parse-scalar.ts";
 import { parseTaggedScalar } from "./parse-tagged-scalar.ts";
@@ -23,6 +30,8 @@ export interface ContentProblem {
   readonly expected: string;
   /** The key, when it is written twice in its map and that is all. */
   readonly repeatedKey?: string;
+  /** The value is unambiguous all the same, so a warning is enough. */
+  readonly isHarmless?: boolean;
 }
 
 /** Aliases in one document. */
@@ -44,6 +53,7 @@ interface Path {
 interface Anchored {
   readonly value: Json | undefined;
   readonly size: number;
+  readonly length: number;
 }
 
 interface Walk {
@@ -52,6 +62,8 @@ interface Walk {
   values: number;
   aliases: number;
   aliasedValues: number;
+  length: number;
+  aliasedLengthLeft: number;
 }
 
 /**
@@ -61,11 +73,22 @@ interface Walk {
  * @param root - A node of the `yaml` package read with its failsafe schema, no deeper than the
  * stack allows.
  */
-export function convertYaml(root: unknown): {
+export function convertYaml(
+  root: unknown,
+  aliasedLengthMax: number,
+): {
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
 } {
-  const walk: Walk = { problems: [], anchors: new Map(), values: 0, aliases: 0, aliasedValues: 0 };
+  const walk: Walk = {
+    problems: [],
+    anchors: new Map(),
+    values: 0,
+    aliases: 0,
+    aliasedValues: 0,
+    length: 0,
+    aliasedLengthLeft: aliasedLengthMax,
+  };
   return { value: valueOf(root, undefined, walk), problems: walk.problems };
 }
 
@@ -73,11 +96,18 @@ function valueOf(node: unknown, path: Path | undefined, walk: Walk): Json {
   walk.values += 1;
   if (isAlias(node)) return aliasValue(node, path, walk);
   if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
-  const before = walk.values;
-  if (node.anchor !== undefined) walk.anchors.set(node.anchor, { value: undefined, size: 0 });
-  const value = ownValue(node, path, walk);
+  const { values, length } = walk;
   if (node.anchor !== undefined) {
-    walk.anchors.set(node.anchor, { value, size: walk.values - before + 1 });
+    walk.anchors.set(node.anchor, { value: undefined, size: 0, length: 0 });
+  }
+  const value = ownValue(node, path, walk);
+  if (typeof value === "string") walk.length += value.length;
+  if (node.anchor !== undefined) {
+    walk.anchors.set(node.anchor, {
+      value,
+      size: walk.values - values + 1,
+      length: walk.length - length,
+    });
   }
   return value;
 }
@@ -95,9 +125,16 @@ function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk
 function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
   walk.aliases += 1;
   const anchored = walk.anchors.get(alias.source);
-  walk.values += anchored?.size ?? 0;
-  walk.aliasedValues += anchored?.size ?? 0;
-  if (walk.aliases > ALIASES_MAX || walk.aliasedValues > ALIASED_VALUES_MAX) {
+  const { size, length } = anchored ?? { size: 0, length: 0 };
+  walk.values += size;
+  walk.aliasedValues += size;
+  walk.length += length;
+  walk.aliasedLengthLeft -= length;
+  if (
+    walk.aliases > ALIASES_MAX ||
+    walk.aliasedValues > ALIASED_VALUES_MAX ||
+    walk.aliasedLengthLeft < 0
+  ) {
     reportFlood(alias, walk);
     return null;
   }
@@ -112,7 +149,7 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
 
 /** One problem for all the aliases that are too many. */
 function reportFlood(alias: Alias, walk: Walk): void {
-  const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values`;
+  const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
   if (walk.problems.some((problem) => problem.expected === expected)) return;
   report(walk, alias, { what: "too many aliases", expected });
 }
@@ -120,20 +157,28 @@ function reportFlood(alias: Alias, walk: Walk): void {
 function mapValue(map: YAMLMap, path: Path | undefined, walk: Walk): JsonObject {
   const members = new Map<string, Json>();
   const merged = new Set<string>();
-  let hasMerge = false;
   for (const { key, value } of map.items) {
     if (isMergeKey(key)) {
-      if (hasMerge) report(walk, key, twice("<<", path));
-      hasMerge = true;
-      for (const source of mergeSources(value, { node: key, path, walk })) {
-        addMerged(source, { members, merged }, { node: key, path, walk });
+      const at = { node: key, path, walk };
+      const sources = mergeSources(value, at);
+      if (sources.some((source) => Object.keys(source).some((name) => merged.has(name)))) {
+        const what = "two merge keys set the same key";
+        report(
+          walk,
+          key,
+          below(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
+        );
       }
+      for (const source of sources) addMerged(source, { members, merged }, at);
       continue;
     }
     const name = keyOf(key, path, walk);
     const member = valueOf(value, { parent: path, step: name ?? "?" }, walk);
     if (name === undefined) continue;
-    if (members.has(name) && !merged.delete(name)) report(walk, key, twice(name, path));
+    if (members.has(name) && !merged.delete(name)) {
+      const isHarmless = isJsonEqual(members.get(name), member);
+      report(walk, key, { ...twice(name, path), isHarmless });
+    }
     members.set(name, member);
   }
   return Object.fromEntries(members);
@@ -194,8 +239,10 @@ function keyOf(key: unknown, path: Path | undefined, walk: Walk): string | undef
   if (isScalar(key)) {
     const scalar = parseTaggedScalar(key);
     const text = keyText(scalar);
+    const length = text?.length ?? 0;
+    walk.length += length;
     if (key.anchor !== undefined) {
-      walk.anchors.set(key.anchor, { value: anchoredKey(scalar), size: 1 });
+      walk.anchors.set(key.anchor, { value: anchoredKey(scalar), size: 1, length });
     }
     if (text === undefined) report(walk, key, unusableKey(scalar, path));
     return text;
@@ -221,8 +268,18 @@ function unusableKey(scalar: PlainScalar, path: Path | undefined): Omit<ContentP
 function jsonOf(scalar: PlainScalar, at: At): Json {
   if (scalar.kind === "null") return null;
   if (scalar.kind !== "refused") return scalar.value;
+  if (scalar.rounded !== undefined && isSchemaBound(at.path)) return scalar.rounded;
   report(at.walk, at.node, below(at.path, scalar));
   return null;
+}
+
+/** The API server stores the bounds of an OpenAPI schema as doubles, so rounding them changes nothing. */
+function isSchemaBound(path: Path | undefined): boolean {
+  if (path?.step !== "maximum" && path?.step !== "minimum") return false;
+  for (let here = path.parent; here !== undefined; here = here.parent) {
+    if (here.step === "openAPIV3Schema") return true;
+  }
+  return false;
 }
 
 /** A problem of the value at `path`. */
@@ -264,7 +321,10 @@ function isWithinText(path: Path | undefined): boolean {
 }
 
 function report(walk: Walk, node: unknown, problem: Omit<ContentProblem, "offset">): void {
-  if (walk.problems.length >= PROBLEMS_MAX) return;
+  // Warnings must not use up the room: an unreported problem would let the document through.
+  if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
+    return;
+  }
   const range =
     isScalar(node) || isAlias(node) || isMap(node) || isSeq(node) ? node.range : undefined;
   walk.problems.push({ offset: range?.[0] ?? 0, ...problem });

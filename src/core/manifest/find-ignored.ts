@@ -11,7 +11,9 @@ export const IGNORE_FILE = ".lockstepignore";
  * @param files - The text of each ignore file, by the path of the folder that it lies in.
  * @see https://git-scm.com/docs/gitignore
  */
-export function findIgnored(files: ReadonlyMap<string, string>): (path: string) => boolean {
+export function findIgnored(
+  files: ReadonlyMap<string, string>,
+): (path: string, isFolder: boolean) => boolean {
   const rules = new Map(
     Array.from(files, ([folder, text]) => [
       folder,
@@ -38,5 +40,5 @@ export function findIgnored(files: ReadonlyMap<string, string>): (path: string) 
     return isIgnored;
   }
 
-  return (path) => rules.size > 0 && decide(path, false);
+  return (path, isFolder) => rules.size > 0 && decide(path, isFolder);
 }

@@ -1,18 +1,16 @@
-import { utf8Size } from "../object/utf8-size.ts";
+import { isJsonList } from "../object/json.ts";
 import type { Problem } from "../problem.ts";
 import type { LeftOut, Lint, SourceFile } from "./manifest.ts";
 import { isObjectLike, type ParsedObjects, parseObject } from "./parse-object.ts";
 import { parseYaml } from "./parse-yaml.ts";
+import { explainUnreadDocument, isWholeObject, LFS_POINTER } from "./unread-input.ts";
 import type { ParsedFile } from "./written-manifest.ts";
 import type { TextPlace, YamlDocument, YamlProblem } from "./yaml-document.ts";
 
-/** Size of one file in bytes: 4 MiB. */
-const FILE_BYTES_MAX = 4 * 1024 * 1024;
 /** Length of a text without any key of an object that is read all the same, to tell slips and why it does not parse. */
 const STRANGER_LENGTH_MAX = 256 * 1024;
 /** So many problems of one file are told; a person mends the first ones first. */
 const PROBLEMS_MAX = 100;
-const LFS_POINTER = "version https://git-lfs";
 /** The characters that kubectl's YAML does not take anywhere. */
 const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
 
@@ -25,29 +23,38 @@ const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
  * nothing may be applied.
  */
 export function parseFile(file: SourceFile): ParsedFile {
+  const steps = parseFileInSteps(file);
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+  }
+}
+
+/** `parseFile` with a pause after each document. */
+export function* parseFileInSteps(file: SourceFile): Generator<void, ParsedFile> {
   const unreadable = wholeFileProblem(file);
   if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
   const { path, text } = file;
   const isMentioned = mentionsObject(text);
-  const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
-  if (!isTried) return leaveOut({ where: path, fault: null });
   const forbidden = findForbidden(text);
   if (forbidden !== undefined) return refuse(forbidden, { file, isMentioned });
-  return joinReadings(readDocuments(file, { isMentioned }), path);
+  const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
+  if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
+  return joinReadings(yield* readDocuments(file, { isMentioned }), path);
 }
 
 /** Ends with the first document that is broken where no object can be meant, or when there are problems enough. */
-function readDocuments(
+function* readDocuments(
   file: SourceFile,
   { isMentioned }: { readonly isMentioned: boolean },
-): readonly DocumentReading[] {
+): Generator<void, readonly DocumentReading[]> {
   const readings: DocumentReading[] = [];
   let count = 0;
   for (const document of parseYaml(file.text)) {
     const reading = readDocument(document, { file, isMentioned });
     readings.push(reading);
     count += reading.problems.length;
-    if (count > PROBLEMS_MAX || reading.fault !== undefined) break;
+    if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
+    yield;
   }
   return readings;
 }
@@ -58,12 +65,13 @@ function joinReadings(readings: readonly DocumentReading[], path: string): Parse
   if (problems.length > 0) {
     return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
   }
+  const unread = readings.find((reading) => reading.fault !== undefined)?.fault;
   // A file without any object is none of ours; a stray document among objects is a surprise.
   if (readings.every((reading) => reading.isStray)) {
-    return leaveOut(readings.at(-1)?.fault ?? { where: path, fault: null });
+    return leaveOut(unread ?? { where: path, fault: null });
   }
   const lints = readings.flatMap((reading) => reading.lints);
-  return { ok: true, value: { manifests, lints, leftOut: [] } };
+  return { ok: true, value: { manifests, lints, leftOut: unread === undefined ? [] : [unread] } };
 }
 
 function leaveOut(file: LeftOut): ParsedFile {
@@ -83,19 +91,12 @@ function refuse(
 interface DocumentReading extends ParsedObjects {
   /** Whether the document is no Kubernetes object. */
   readonly isStray: boolean;
-  /** Where no object can be meant: why the text does not parse from here on. */
+  /** Why the document was not understood, where that is no problem but holds pruning. */
   readonly fault?: LeftOut;
 }
 
 /** What makes a file unreadable before anything in it is looked at. */
 function wholeFileProblem({ path, text }: SourceFile): Problem | undefined {
-  if (isLarger(text, FILE_BYTES_MAX)) {
-    return {
-      where: `${path}:1:1`,
-      what: "the file is larger than 4 MiB",
-      expected: "smaller files, or the file in .lockstepignore",
-    };
-  }
   if (!text.startsWith(LFS_POINTER)) return undefined;
   return {
     where: `${path}:1:1`,
@@ -126,12 +127,11 @@ function readDocument(
     return { ...nothing, fault: { where: first.where, fault: first.what } };
   }
   const { value } = document;
-  if (!isObjectLike(value)) {
-    return { ...nothing, lints: value === null ? [] : [strayLint(document, file)] };
-  }
+  if (!isObjectLike(value)) return readStray(document, file);
   const objects = parseObject(value, { file: file.path, placeOf: document.placeOf });
   return {
     ...objects,
+    lints: [...documentLints(document, file), ...objects.lints],
     // What could not be taken is null in the value: more problems might follow from that alone.
     manifests: problems.length === 0 ? objects.manifests : [],
     problems: [...problems, ...objects.problems],
@@ -140,17 +140,36 @@ function readDocument(
 }
 
 function documentProblems(document: YamlDocument, { path }: SourceFile): readonly Problem[] {
-  return document.problems.map(({ what, expected, ...place }) => ({
-    where: whereOf(path, place),
-    what,
-    expected,
-  }));
+  return document.problems
+    .filter(({ isHarmless }) => isHarmless !== true)
+    .map(({ what, expected, ...place }) => ({
+      where: whereOf(path, place),
+      what,
+      expected,
+    }));
 }
 
-function strayLint(document: YamlDocument, { path }: SourceFile): Lint {
+function documentLints(document: YamlDocument, { path }: SourceFile): readonly Lint[] {
+  return document.problems
+    .filter(({ isHarmless }) => isHarmless === true)
+    .map((each) => ({ where: whereOf(path, each), what: each.what }));
+}
+
+function readStray({ value, placeOf }: YamlDocument, { path }: SourceFile): DocumentReading {
+  const nothing = { manifests: [], lints: [], problems: [], isStray: true };
+  if (value === null) return nothing;
+  const where = whereOf(path, placeOf([]));
+  if (isJsonList(value) && value.some(isWholeObject)) {
+    const what = "the objects are in a bare list, which kubectl does not accept";
+    const expected =
+      "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";
+    return { ...nothing, problems: [{ where, what, expected }] };
+  }
+  const fault = explainUnreadDocument(value);
+  if (fault !== undefined) return { ...nothing, fault: { where, fault } };
   return {
-    where: whereOf(path, document.placeOf([])),
-    what: "a document that is no Kubernetes object is left out",
+    ...nothing,
+    lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
   };
 }
 
@@ -159,15 +178,8 @@ function mentionsObject(text: string): boolean {
   return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
 }
 
-function isLarger(text: string, bytesMax: number): boolean {
-  if (text.length > bytesMax) return true;
-  // A UTF-16 unit takes at most three bytes of UTF-8.
-  if (text.length * 3 <= bytesMax) return false;
-  return utf8Size(text) > bytesMax;
-}
-
 function placeIn(text: string, offset: number): TextPlace {
-  const before = text.slice(0, offset).split("\n");
+  const before = text.slice(0, offset).split(/\r\n?|\n/);
   return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
 }
 

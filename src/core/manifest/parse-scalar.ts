@@ -6,7 +6,12 @@ export type PlainScalar =
   | { readonly kind: "float"; readonly value: number }
   | { readonly kind: "text"; readonly value: string }
   /** A value that JSON or a double cannot hold. */
-  | { readonly kind: "refused"; readonly what: string; readonly expected: string };
+  | {
+      readonly kind: "refused";
+      readonly what: string;
+      readonly expected: string;
+      readonly rounded?: number;
+    };
 
 const NULLS: ReadonlySet<string> = new Set(["", "~", "null", "Null", "NULL"]);
 const TRUES: ReadonlySet<string> = new Set("y Y yes Yes YES on On ON true True TRUE".split(" "));
@@ -66,6 +71,7 @@ function exactInteger(value: bigint): PlainScalar {
   if (value <= EXACT && value >= -EXACT) return { kind: "integer", value: Number(value) };
   return {
     kind: "refused",
+    rounded: Number(value),
     what: "the integer is beyond 2^53 and would lose digits",
     expected: "a smaller integer, or quotes around it where the field takes text",
   };

@@ -1,8 +1,19 @@
-import { Composer, type CST, type Document, Lexer, LineCounter, Parser } from "yaml";
+import {
+  Composer,
+  CST,
+  type Document,
+  isCollection,
+  isScalar,
+  LineCounter,
+  Parser,
+  visit,
+} from "yaml";
 import type { Step } from "../object/json.ts";
+import { utf8Size } from "../object/utf8-size.ts";
 import { convertYaml } from "./convert-yaml.ts";
 import { locateNode } from "./locate-node.ts";
 import { syntaxText } from "./syntax-text.ts";
+import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./yaml-dialect.ts";
 import type { TextPlace, YamlDocument, YamlProblem } from "./yaml-document.ts";
 
 /** Levels of maps and lists in each other. */
@@ -11,6 +22,8 @@ const DEPTH_MAX = 256;
 const STACK_MAX = DEPTH_MAX + 8;
 /** Words, marks, blanks and line ends of one document. Each takes about a kilobyte while it is read. */
 const PIECES_MAX = 1_000_000;
+/** The API server accepts requests of up to 3 MiB. */
+const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 /** Syntax errors that are told of one document: the rest often follows from the first. */
 const ERRORS_MAX = 20;
 
@@ -20,11 +33,13 @@ const ERRORS_MAX = 20;
  * author means is a problem (duplicate keys, documents after `...`, integers beyond 2^53).
  *
  * @param piecesMax - Words, marks, blanks and line ends of the whole text, for a reader whom others wait for.
+ * @param aliasedLengthMax - Characters that the aliases of one document may stand for.
  * @see https://yaml.org/spec/1.2.2/
  */
 export function* parseYaml(
   text: string,
   piecesMax = Number.POSITIVE_INFINITY,
+  aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
 ): Generator<YamlDocument> {
   const lines = new LineCounter();
   const composer = new Composer({
@@ -35,6 +50,7 @@ export function* parseYaml(
     uniqueKeys: false,
     logLevel: "silent",
   });
+  const isJson = isJsonStream(text);
   let count = 0;
   for (const token of tokensOf(text, { lines, piecesMax })) {
     if ("what" in token) {
@@ -46,13 +62,13 @@ export function* parseYaml(
       return;
     }
     for (const document of composer.next(token)) {
-      yield readDocument(document, { lines, isFirst: count === 0 });
+      yield readDocument(document, { lines, aliasedLengthMax, needsMarker: count > 0 && !isJson });
       count += 1;
     }
     if (isForeignDirective(token)) yield brokenDocument(foreignDirective(token, lines));
   }
   for (const document of composer.end()) {
-    yield readDocument(document, { lines, isFirst: count === 0 });
+    yield readDocument(document, { lines, aliasedLengthMax, needsMarker: count > 0 && !isJson });
     count += 1;
   }
   const { errors } = composer.streamInfo();
@@ -71,17 +87,28 @@ function* tokensOf(
 ): Generator<CST.Token | YamlProblem, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  let pieces = 0;
+  let size = { start: 0, pieces: 0, bytes: 0 };
   let allPieces = 0;
-  for (const piece of new Lexer().lex(text)) {
-    allPieces += 1;
-    pieces = parser.stack.length === 0 ? 1 : pieces + 1;
+  for (const piece of lexAsKubectl(text)) {
+    if (piece === NEXT_JSON_OBJECT) {
+      yield* parser.end();
+      yield* parser.next(CST.DOCUMENT);
+      continue;
+    }
     const start = parser.stack[0]?.offset ?? 0;
+    if (start !== size.start) size = { start, pieces: 0, bytes: 0 };
+    allPieces += 1;
+    size.pieces += 1;
+    if (piece !== CST.SCALAR && piece !== CST.DOCUMENT) size.bytes += utf8Size(piece);
+    if (size.bytes > DOCUMENT_BYTES_MAX) {
+      yield tooLarge(placeOf(lines, start));
+      return;
+    }
     if (parser.stack.length > STACK_MAX) {
       yield tooDeep(placeOf(lines, start));
       return;
     }
-    if (pieces > PIECES_MAX || allPieces > piecesMax) {
+    if (size.pieces > PIECES_MAX || allPieces > piecesMax) {
       yield tooLong(placeOf(lines, start), Math.min(PIECES_MAX, piecesMax));
       return;
     }
@@ -92,17 +119,23 @@ function* tokensOf(
 
 interface Reading {
   readonly lines: LineCounter;
-  readonly isFirst: boolean;
+  readonly aliasedLengthMax: number;
+  readonly needsMarker: boolean;
 }
 
 function readDocument(document: Document.Parsed, reading: Reading): YamlDocument {
   const { lines } = reading;
   const start = placeOf(lines, document.contents?.range[0] ?? document.range[0]);
-  if (document.errors.length > 0) {
-    return brokenDocument(...syntaxProblems(document.errors, lines));
+  const errors = document.errors.filter((error) => !isTolerated(error));
+  const [first, ...rest] = syntaxProblems(errors, lines);
+  if (first !== undefined) {
+    const { line } = placeOf(lines, findOpening(document, errors[0]?.pos[0] ?? 0));
+    if (line >= first.line) return brokenDocument(first, ...rest);
+    const expected = `valid YAML up to the end of the quote or bracket that opens on line ${line}`;
+    return brokenDocument({ ...first, expected });
   }
-  const { value, problems } = convertYaml(document.contents);
-  const isMarked = reading.isFirst || document.directives.docStart === true;
+  const { value, problems } = convertYaml(document.contents, reading.aliasedLengthMax);
+  const isMarked = !reading.needsMarker || document.directives.docStart === true;
   if (!isMarked && value !== null) return brokenDocument(dropped(start));
   return {
     value,
@@ -111,6 +144,20 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
     placeOf: (steps: readonly Step[]) =>
       steps.length === 0 ? start : placeOf(lines, locateNode(document.contents, steps)),
   };
+}
+
+/** Where the innermost quotes or brackets around an offset open. If they are never closed, the error shows only later. */
+function findOpening(document: Document.Parsed, offset: number): number {
+  let opening = offset;
+  visit(document, {
+    Node(_, node) {
+      const isQuoted = isScalar(node) && node.type?.startsWith("QUOTE") === true;
+      if (!isQuoted && !(isCollection(node) && node.flow === true)) return;
+      const [start = offset, end = offset] = node.range ?? [];
+      if (start < offset && offset <= end) opening = start;
+    },
+  });
+  return opening;
 }
 
 function brokenDocument(...problems: readonly YamlProblem[]): YamlDocument {
@@ -147,6 +194,14 @@ function tooDeep(start: TextPlace): YamlProblem {
     ...start,
     what: "the document is nested too deeply",
     expected: `at most ${String(DEPTH_MAX)} levels`,
+  };
+}
+
+function tooLarge(start: TextPlace): YamlProblem {
+  return {
+    ...start,
+    what: "the document is larger than 4 MiB",
+    expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
   };
 }
 

@@ -2,21 +2,22 @@ import type { Problem } from "../problem.ts";
 import { chooseKustomizeRoots } from "./choose-kustomize-roots.ts";
 import { findIgnored, IGNORE_FILE } from "./find-ignored.ts";
 import { folderOf, foldersAbove, isWithin, plainFolder } from "./folder-path.ts";
-import type { Lint } from "./manifest.ts";
-import { resolveSymlink } from "./resolve-symlink.ts";
+import type { LeftOut } from "./manifest.ts";
+import { SourceTree, type Target } from "./source-tree.ts";
 import type { TreeEntry } from "./tree-entry.ts";
+import { isInert } from "./unread-input.ts";
 
-/** Files of one stack. */
+/** Limits for one stack. */
 const FILES_MAX = 50_000;
-/** Folders with a kustomization in one stack. */
 const KUSTOMIZATIONS_MAX = 1_000;
-/** Links that lead to links. */
-const LINK_HOPS_MAX = 10;
-const MANIFEST_FILE = /\.(?:yaml|yml|json)$/;
+const LINKED_FOLDERS_MAX = 1_000;
+
+const MANIFEST_FILE = /\.(?:yaml|yml|json)$/i;
 export const KUSTOMIZATION_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization)$/;
+const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 
 export interface SelectOptions {
-  /** The stack's folder; `.` for the repository's root. */
+  /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
   /** Where drift reports are written: never source. */
   readonly reportsPath: string;
@@ -24,29 +25,41 @@ export interface SelectOptions {
   readonly textOf: (path: string) => string | undefined;
 }
 
-/** Which paths of a tree are source. */
-export interface SelectedFiles {
-  /** Files to read as manifests, sorted. */
+/** What becomes of the entries of a stack. Paths start at the repository's root and pass through no linked folder. */
+export interface Selection {
+  /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
-  /** Folders to build with kustomize, sorted; `.` for the repository's root. */
+  /** Folders to build with kustomize; `.` for the repository's root. */
   readonly kustomizeRoots: readonly string[];
-  readonly lints: readonly Lint[];
+  /** Folders to render with Helm. */
+  readonly chartRoots: readonly string[];
+  /** Files that no renderer reads. Their content decides whether they hold pruning. */
+  readonly unclaimed: readonly SelectedFile[];
+  /** Input that is not read and holds pruning. */
+  readonly unread: readonly LeftOut[];
+  /** With any of these, the rest is read only to report further problems. */
+  readonly problems: readonly Problem[];
 }
 
-/** What is source, or the problems; `rest`: what can be read all the same, to look for more of them. */
-export type Selection =
-  | { readonly ok: true; readonly value: SelectedFiles }
-  | {
-      readonly ok: false;
-      readonly problems: readonly Problem[];
-      readonly rest: SelectedFiles;
-    };
-
-interface SelectedFile {
+export interface SelectedFile {
   readonly path: string;
   /** The entry that holds the text: where a symlink leads in the end, else the file's own. */
   readonly entry: TreeEntry;
 }
+
+interface Found {
+  readonly path: string;
+  readonly target: Target;
+}
+
+const NOTHING: Selection = {
+  plain: [],
+  kustomizeRoots: [],
+  chartRoots: [],
+  unclaimed: [],
+  unread: [],
+  problems: [],
+};
 
 /** Whether `selectFiles` may ask for the entry's text. */
 export function isTextNeeded({ path, kind }: TreeEntry): boolean {
@@ -55,127 +68,152 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
 }
 
 /**
- * Decides which files of a revision are source: manifests under the stack's folder
- * that no ignore file names, and the folders to build with kustomize. Plain files inside a folder
- * with a kustomization are read only by kustomize.
+ * Accounts for every entry under the stack's path. Only ignored and inert files are dropped without a trace.
+ * Inside a kustomization or a chart, that tool decides which files count.
  */
 export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): Selection {
-  const source = sourceEntries(entries, options);
-  const tree = new Map(entries.map((entry) => [entry.path, entry]));
-  const found = source
-    .filter(({ kind }) => kind !== "submodule")
-    .map((entry) => followEntry(entry, tree, options));
-  const problems = found.flatMap((each) => (each.kind === "problem" ? [each.problem] : []));
-  const files = found.flatMap((each) => (each.kind === "file" ? [each.file] : []));
-  const manifests = files.filter(({ path }) => MANIFEST_FILE.test(path));
-  const kustomizations = kustomizationsOf(files, options);
-  const excess = sizeProblems(manifests.length, kustomizations.size);
-  if (excess.length > 0) {
-    const nothing = { plain: [], kustomizeRoots: [], lints: [] };
-    return { ok: false, problems: [...problems, ...excess], rest: nothing };
+  const tree = new SourceTree(entries, options.textOf);
+  const path = plainFolder(options.path);
+  const target = tree.resolve(path);
+  if (target.kind === "folder") return selectFolder(target.path, tree, options);
+  if (target.kind !== "file") {
+    const what =
+      target.kind === "submodule" ? SUBMODULE : "no such file or folder in the repository";
+    const expected = "source.path to name a folder or file with manifests";
+    return { ...NOTHING, problems: [{ where: path, what, expected }] };
   }
-  const { roots, unused } = chooseKustomizeRoots(kustomizations);
-  const selected = {
-    plain: manifests.filter(
-      ({ path }) => !foldersAbove(path).some((each) => kustomizations.has(each)),
-    ),
-    kustomizeRoots: roots,
-    lints: [
-      ...source.flatMap((entry) => (entry.kind === "submodule" ? [submoduleLint(entry)] : [])),
-      ...unused.map(unusedLint),
-    ],
-  };
-  return problems.length === 0
-    ? { ok: true, value: selected }
-    : { ok: false, problems, rest: selected };
+  return isBuildFile(path)
+    ? selectFolder(folderOf(target.entry.path), tree, options)
+    : { ...NOTHING, plain: [{ path, entry: target.entry }] };
 }
 
-/** Entries under the stack's folder, without reports and what is ignored, sorted by path. */
-function sourceEntries(
-  entries: readonly TreeEntry[],
-  { path, reportsPath, textOf }: SelectOptions,
-): readonly TreeEntry[] {
-  const folder = plainFolder(path);
-  const reports = plainFolder(reportsPath);
-  const ignoreFiles = entries.filter((entry) => entry.kind === "file" && isIgnoreFile(entry.path));
-  const isIgnored = findIgnored(
-    new Map(ignoreFiles.map((entry) => [folderOf(entry.path), textOf(entry.path) ?? ""])),
+const SUBMODULE = "Git submodules are not supported";
+
+function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
+  const found = walk(folder, tree, options);
+  const files = found.flatMap(({ path, target }) =>
+    target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
-  return entries
-    .filter((entry) => isWithin(entry.path, folder))
-    .filter((entry) => reports === "." || !isWithin(entry.path, reports))
-    .filter((entry) => !isIgnored(entry.path))
-    .toSorted((a, b) => (a.path < b.path ? -1 : 1));
+  const built = builtFolders(files);
+  const { kustomizations, chartRoots } = findBuilds(files, options);
+  const excess = [
+    ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
+    ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
+  ];
+  if (excess.length > 0) return { ...NOTHING, problems: excess };
+  const { roots, unused } = chooseKustomizeRoots(kustomizations, tree);
+  const loose = files.filter(({ path }) => !isInside(path, built));
+  const fault = "the kustomization in a parent folder does not refer to this one";
+  return {
+    plain: loose.filter(isManifest),
+    kustomizeRoots: roots,
+    chartRoots,
+    unclaimed: loose.filter((file) => !isManifest(file) && !isInert(file.path)),
+    unread: [...found.flatMap(findUnread), ...unused.map((where) => ({ where, fault }))],
+    problems: found.flatMap(findLinkProblem),
+  };
 }
 
-type Followed =
-  | { readonly kind: "file"; readonly file: SelectedFile }
-  | { readonly kind: "problem"; readonly problem: Problem }
-  /** A link to a folder, or one that leads nowhere and does not look like a manifest. */
-  | { readonly kind: "nothing" };
-
-/** The file that an entry is in the end, or what is wrong with the links on the way. */
-function followEntry(
-  entry: TreeEntry,
-  tree: ReadonlyMap<string, TreeEntry>,
-  { textOf }: SelectOptions,
-): Followed {
-  let here: TreeEntry | undefined = entry;
-  for (let hops = 0; here?.kind === "symlink" && hops <= LINK_HOPS_MAX; hops += 1) {
-    const target = resolveSymlink({ path: here.path, target: textOf(here.path) ?? "" });
-    if (target === undefined) return linkProblem(entry.path, "leaves the repository");
-    here = tree.get(target);
-  }
-  if (here?.kind === "file") return { kind: "file", file: { path: entry.path, entry: here } };
-  if (!MANIFEST_FILE.test(entry.path)) return { kind: "nothing" };
-  return linkProblem(entry.path, "leads to no file of the stack's folder");
-}
-
-function linkProblem(path: string, fault: string): Followed {
-  const what = `the symlink ${fault}`;
-  const expected = "a link to a file beside it, or the link in .lockstepignore";
-  return { kind: "problem", problem: { where: path, what, expected } };
-}
-
-function kustomizationsOf(
+/** The outermost build file decides which tool owns a folder. Beside a chart, a kustomization wins. */
+function findBuilds(
   files: readonly SelectedFile[],
   { textOf }: SelectOptions,
-): ReadonlyMap<string, string> {
-  return new Map(
+): {
+  readonly kustomizations: ReadonlyMap<string, string>;
+  readonly chartRoots: readonly string[];
+} {
+  const built = builtFolders(files);
+  const texts = new Map(
     files
       .filter(({ path }) => KUSTOMIZATION_FILE.test(path))
       .map(({ path, entry }) => [folderOf(path), textOf(entry.path) ?? ""]),
   );
+  const charts = new Set([...built].filter((each) => !texts.has(each) && !isInside(each, built)));
+  return {
+    kustomizations: new Map([...texts].filter(([folder]) => !isInside(folder, charts))),
+    chartRoots: [...charts],
+  };
+}
+
+/**
+ * The entries that are not ignored, each once, including those of linked folders.
+ * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
+ */
+function walk(start: string, tree: SourceTree, options: SelectOptions): readonly Found[] {
+  const reports = plainFolder(options.reportsPath);
+  const ignoreFiles = new Map<string, string>();
+  const seen = new Set<string>();
+  const found: Found[] = [];
+  const folders = [{ folder: start, shownAs: start }];
+  for (const { folder, shownAs } of folders) {
+    const listed = tree
+      .list(folder)
+      .filter(({ path }) => reports === "." || !isWithin(path, reports))
+      .map(({ path, kind }) => ({
+        path,
+        kind,
+        shown: folder === "." ? path : shownAs + path.slice(folder.length),
+        target: tree.resolve(path),
+      }));
+    for (const each of listed.filter(({ path, kind }) => kind === "file" && isIgnoreFile(path))) {
+      ignoreFiles.set(folderOf(each.shown), options.textOf(each.path) ?? "");
+    }
+    const isIgnored = findIgnored(ignoreFiles);
+    const kept = listed.filter(({ shown, target }) => !isIgnored(shown, target.kind !== "file"));
+    const built = builtFolders(kept);
+    for (const each of kept.filter(({ path }) => !seen.has(path))) {
+      const { path, shown, target } = each;
+      seen.add(path);
+      if (target.kind !== "folder") found.push(each);
+      else if (isInside(path, built) || target.path === start) continue;
+      // A link to a parent of the stack would also deploy its sibling environments.
+      else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
+        found.push(each);
+      } else folders.push({ folder: target.path, shownAs: shown });
+    }
+  }
+  return found;
+}
+
+function findUnread({ path, target }: Found): readonly LeftOut[] {
+  if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE }];
+  if (target.kind === "folder") {
+    const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
+    return [{ where: path, fault }];
+  }
+  const isBroken = target.kind === "missing" && !isInert(path) && !isManifest({ path });
+  return isBroken ? [{ where: path, fault: "the symlink is broken" }] : [];
+}
+
+function findLinkProblem({ path, target }: Found): readonly Problem[] {
+  const isBroken = target.kind === "missing" && isManifest({ path });
+  if (!isBroken && target.kind !== "outside") return [];
+  const what = isBroken ? "the symlink is broken" : "the symlink leaves the repository";
+  const expected = "a target in the repository, or the link listed in .lockstepignore";
+  return [{ where: path, what, expected }];
+}
+
+function builtFolders(files: readonly { readonly path: string }[]): ReadonlySet<string> {
+  return new Set(files.flatMap(({ path }) => (isBuildFile(path) ? [folderOf(path)] : [])));
+}
+
+function isInside(path: string, folders: ReadonlySet<string>): boolean {
+  return foldersAbove(path).some((folder) => folders.has(folder));
+}
+
+function isBuildFile(path: string): boolean {
+  return KUSTOMIZATION_FILE.test(path) || CHART_FILE.test(path);
+}
+
+function isManifest({ path }: { readonly path: string }): boolean {
+  return MANIFEST_FILE.test(path);
 }
 
 function isIgnoreFile(path: string): boolean {
   return path === IGNORE_FILE || path.endsWith(`/${IGNORE_FILE}`);
 }
 
-function sizeProblems(files: number, kustomizations: number): readonly Problem[] {
-  return [
-    { count: files, max: FILES_MAX, noun: "files" },
-    { count: kustomizations, max: KUSTOMIZATIONS_MAX, noun: "kustomizations" },
-  ].flatMap(({ count, max, noun }) =>
-    count > max
-      ? [
-          {
-            where: ".",
-            what: `the stack has ${String(count)} ${noun}`,
-            expected: `at most ${String(max)} ${noun}, or a .lockstepignore`,
-          },
-        ]
-      : [],
-  );
-}
-
-function submoduleLint({ path }: TreeEntry): Lint {
-  return { where: path, what: "a submodule is not read" };
-}
-
-function unusedLint(folder: string): Lint {
-  return {
-    where: folder,
-    what: "the kustomization lies inside another one that does not refer to it, and is not built",
-  };
+function checkLimit(count: number, max: number, noun: string): readonly Problem[] {
+  const expected = `at most ${max}; split the stack or list some in .lockstepignore`;
+  return count > max ? [{ where: ".", what: `the stack has ${count} ${noun}`, expected }] : [];
 }

@@ -56,6 +56,17 @@ const PREFIXES: readonly {
     prefix: "internal.config.kubernetes.io/",
     why: "belongs to a build tool",
   },
+  // Exports carry these. Their controllers rewrite them, so applying them would start a fight.
+  ...[
+    "deployment.kubernetes.io/revision",
+    "deployment.kubernetes.io/desired-replicas",
+    "deployment.kubernetes.io/max-replicas",
+    "deprecated.daemonset.template.generation",
+    "autoscaling.alpha.kubernetes.io/conditions",
+    "autoscaling.alpha.kubernetes.io/current-metrics",
+    "endpoints.kubernetes.io/last-change-trigger-time",
+    "control-plane.alpha.kubernetes.io/leader",
+  ].map((prefix) => ({ field: ["metadata", "annotations"], prefix, why: "is set by Kubernetes" })),
   ...[
     { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
     { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },

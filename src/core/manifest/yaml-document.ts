@@ -12,6 +12,8 @@ export interface YamlProblem extends TextPlace {
   readonly expected: string;
   /** The key, when it is written twice in its map and that is all. Not to be shown: it may be a piece of a value. */
   readonly repeatedKey?: string;
+  /** The value is unambiguous all the same, so a warning is enough. */
+  readonly isHarmless?: boolean;
 }
 
 /** One document of a YAML or JSON text. */

@@ -111,7 +111,7 @@ function findStop({ look }: World): string | undefined {
   const [unparsed] = look.unparsed;
   return unparsed === undefined
     ? undefined
-    : `${unparsed} does not parse, so nobody knows what it holds; mend it, or name it in .lockstepignore`;
+    : `${unparsed} was not read and may still define this object; fix it, or list it in .lockstepignore`;
 }
 
 /** What holds an orphan, or lets it go. */

@@ -36,7 +36,7 @@ export function parseJsonBody(text: string): ParsedBody {
 export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
   if (json !== undefined) return json;
-  const [document] = parseYaml(text, YAML_PIECES_MAX);
+  const [document] = parseYaml(text, YAML_PIECES_MAX, Number.POSITIVE_INFINITY);
   if (document === undefined) return { ok: true, value: null, duplicates: new Map(), repeats: [] };
   const repeats: string[] = [];
   for (const { what, line, repeatedKey } of document.problems) {

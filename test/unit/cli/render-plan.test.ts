@@ -149,7 +149,7 @@ test.each([
     }),
     lines: [
       "shop: what a sync of 1a2b3c4 would do",
-      "  7 files left out, they hold no Kubernetes object: a.yaml:1:5 (does not parse: a missing quote), b.yaml, c.yaml, d.yaml, e.yaml, and 2 more",
+      "  7 files skipped: a.yaml:1:5 (not read: not valid YAML: a missing quote), b.yaml (no Kubernetes objects), c.yaml (no Kubernetes objects), d.yaml (no Kubernetes objects), e.yaml (no Kubernetes objects), and 2 more; pruning is held until unread files are fixed or listed in .lockstepignore",
       "  nothing to do; nothing was written",
     ],
   },

@@ -121,14 +121,14 @@ describe("parseFile, problems", () => {
       ["f.yaml:5:5 a control character, which YAML does not take"],
     ],
     [
-      "4 MiB and a bit",
-      `#${"x".repeat(4 * 1024 * 1024)}`,
-      ["f.yaml:1:1 the file is larger than 4 MiB"],
+      "a document over 4 MiB",
+      `${CONFIG_MAP}a: ${"x".repeat(4 * 1024 * 1024)}`,
+      ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],
     [
       "2 Mi characters of 3 bytes",
-      `#${"€".repeat(2 * 1024 * 1024)}`,
-      ["f.yaml:1:1 the file is larger than 4 MiB"],
+      `${CONFIG_MAP}a: ${"€".repeat(2 * 1024 * 1024)}`,
+      ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],
   ])("%s", (_, text, want) => {
     expect(brief(text)).toEqual(want);
@@ -147,7 +147,7 @@ describe("parseFile, problems", () => {
   });
 
   test("5,000 duplicate keys are told as the first hundred", () => {
-    expect(brief(`${CONFIG_MAP}data:\n${"  a: b\n".repeat(5_000)}`)).toHaveLength(100);
+    expect(brief(`${CONFIG_MAP}data:\n${"  a: c\n  a: b\n".repeat(2_500)}`)).toHaveLength(100);
   });
 });
 

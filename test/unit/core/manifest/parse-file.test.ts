@@ -104,10 +104,6 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
     ["hello", "hello: world\n"],
     ["a list", "- kind of things\n- metadata\n"],
     ["a kustomization without apiVersion", "resources: [a.yaml]\n"],
-    [
-      "a kustomization with apiVersion",
-      "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n",
-    ],
     ["foreign tags", "a: !Ref metadata\n"],
     ["Metadata alone, which CloudFormation has", "Metadata: {a: 1}\nResources: {}\n"],
     ["words near to kind", "king: a\nfind: b\nbind: c\n"],
@@ -145,7 +141,7 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
   test("a stray document among objects is told", () => {
     expect(brief(`${CONFIG_MAP}---\nfoo: bar\n---\n# nothing\n`)).toEqual([
       "ConfigMap/a at 1:1",
-      "lint f.yaml:6:1 a document that is no Kubernetes object is left out",
+      "lint f.yaml:6:1 skipped a document that is not a Kubernetes object",
     ]);
   });
 

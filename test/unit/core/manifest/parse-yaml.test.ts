@@ -101,7 +101,7 @@ describe("parseYaml, problems", () => {
       "b: {x: 3, <<: {x: 1}}",
       '1:11 b: the merge key comes after key "x", which kubectl would take from the merge',
     ],
-    ["b: {<<: {x: 1}, <<: {z: 1}}", '1:17 b: key "<<" is written twice'],
+    ["b: {<<: {x: 1}, <<: {x: 2}}", "1:17 b: two merge keys set the same key"],
     ["b: {<<: null}", "1:5 b: the merge key names something that is no map"],
     ["a: &x [{b: 1}]\nc: {<<: *x}", "2:5 c: the merge key names something that is no map"],
     [

@@ -33,19 +33,19 @@ function brief(
     ...options,
     textOf: (path) => (needed.has(path) ? texts.get(path) : undefined),
   });
-  if (!selected.ok) {
+  if (selected.problems.length > 0) {
     return selected.problems.map(({ where, what }) => `${where}: ${what}`).join(" | ");
   }
-  const { plain, kustomizeRoots, lints } = selected.value;
+  const { plain, kustomizeRoots, chartRoots, unread } = selected;
   return [
     ...plain.map(({ path, entry }) => (entry.path === path ? path : `${path} = ${entry.path}`)),
     ...kustomizeRoots.map((root) => `build ${root}`),
-    ...lints.map(({ where, what }) => `lint ${where}: ${what}`),
+    ...chartRoots.map((root) => `chart ${root}`),
+    ...unread.map(({ where, fault }) => `unread ${where}: ${fault}`),
   ].join(" | ");
 }
 
-const INERT =
-  "the kustomization lies inside another one that does not refer to it, and is not built";
+const INERT = "the kustomization in a parent folder does not refer to this one";
 
 describe("selectFiles, plain files", () => {
   test.each([
@@ -80,7 +80,7 @@ describe("selectFiles, plain files", () => {
     {
       title: "a submodule is told",
       lines: ["sub @", "x.yaml"],
-      want: "x.yaml | lint sub: a submodule is not read",
+      want: "x.yaml | unread sub: Git submodules are not supported",
     },
     {
       title: "one outside the path is not",
@@ -155,13 +155,9 @@ describe("selectFiles, symlinks", () => {
       ["a.yaml -> b", "b -> ../x"],
       "a.yaml: the symlink leaves the repository | b: the symlink leaves the repository",
     ],
-    ["to nothing", ["a.yaml -> b"], "a.yaml: the symlink leads to no file of the stack's folder"],
-    [
-      "to itself",
-      ["a.yaml -> a.yaml"],
-      "a.yaml: the symlink leads to no file of the stack's folder",
-    ],
-    ["to a folder is not followed", ["link -> dir", "dir/x.yaml"], "dir/x.yaml"],
+    ["to nothing", ["a.yaml -> b"], "a.yaml: the symlink is broken"],
+    ["to itself", ["a.yaml -> a.yaml"], "a.yaml: the symlink is broken"],
+    ["to a folder of the stack reads its files once", ["link -> dir", "dir/x.yaml"], "dir/x.yaml"],
     [
       "an ignored one may lead anywhere",
       [".lockstepignore: link", "link -> /etc", "x.yaml"],
@@ -207,7 +203,7 @@ describe("selectFiles, kustomizations", () => {
     [
       "a folder below that is not used",
       ["kustomization.yaml: {resources: [x.yaml]}", "a/kustomization.yaml: {}"],
-      `build . | lint a: ${INERT}`,
+      `build . | unread a: ${INERT}`,
     ],
     [
       "what an unused one refers to stays a root",
@@ -216,7 +212,7 @@ describe("selectFiles, kustomizations", () => {
         "a/off/kustomization.yaml: {resources: [../../b]}",
         "b/kustomization.yaml: {}",
       ],
-      `build a | build b | lint a/off: ${INERT}`,
+      `build a | build b | unread a/off: ${INERT}`,
     ],
     [
       "overlays below their base",
@@ -251,6 +247,64 @@ describe("selectFiles, kustomizations", () => {
   test("a kustomization above the path does not hide it", () => {
     expect(brief(["kustomization.yaml: {}", "a/x.yaml"], { path: "a" })).toBe("a/x.yaml");
   });
+});
+
+test.each([
+  ["a linked folder", ["prod/c -> ../common", "common/x.yaml", "other/y.yaml"], "common/x.yaml"],
+  ["a linked kustomization", ["prod/c -> ../c", "c/kustomization.yaml: {}"], "build c"],
+  ["a path that is a link", ["prod -> v2", "v1/x.yaml", "v2/x.yaml"], "v2/x.yaml"],
+  [
+    "folders that link to each other",
+    ["prod/a -> ../a", "a/b -> ../b", "b/a -> ../a", "b/x.yaml"],
+    "b/x.yaml",
+  ],
+  [
+    "a link through a link",
+    ["prod/x.yaml -> ../l/../x", "l -> a/b", "a/b/y", "a/x"],
+    "prod/x.yaml = a/x",
+  ],
+  [
+    "an ignored file in a linked folder",
+    ["prod/.lockstepignore: /l/x.yaml", "prod/l -> ../c", "c/x.yaml", "c/y.yaml"],
+    "c/y.yaml",
+  ],
+  ["an ignore file above the path", [".lockstepignore: prod/", "prod/x.yaml"], "prod/x.yaml"],
+  [
+    "a link in a kustomization",
+    ["prod/kustomization.yaml: {}", "prod/l -> ../c", "c/x.yaml"],
+    "build prod",
+  ],
+  [
+    "a link to a parent",
+    ["prod/up -> ..", "staging/x.yaml"],
+    expect.stringMatching(/^unread prod.up: .*parent/),
+  ],
+  [
+    "a chart and its subchart",
+    ["prod/Chart.yaml", "prod/charts/a/Chart.yaml", "prod/values.yaml"],
+    "chart prod",
+  ],
+  [
+    "a chart beside a kustomization",
+    ["prod/Chart.yaml", "prod/kustomization.yaml: {}"],
+    "build prod",
+  ],
+  [
+    "a folder of transformers",
+    ["prod/kustomization.yaml: {transformers: [t]}", "prod/t/kustomization.yaml: {}"],
+    "build prod",
+  ],
+])("the stack at prod with %s", (_, lines, want) => {
+  expect(brief(lines, { path: "prod" })).toEqual(want);
+});
+
+test.each([
+  ["a/install.yaml", "a/install.yaml"],
+  ["a/install", "a/install"],
+  ["a/kustomization.yaml", "build a"],
+  ["a/missing.yaml", "a/missing.yaml: no such file or folder in the repository"],
+])("source.path names the file %s", (path, want) => {
+  expect(brief(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path })).toBe(want);
 });
 
 test("more than 50,000 files are a problem", () => {

@@ -220,7 +220,7 @@ describe("what becomes of what Git no longer has", () => {
       title: "a file that does not parse may be its manifest",
       look: { git: [other], live: live(other, settings), unparsed: ["settings.yaml:1:4"] },
       lines: [
-        "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 does not parse, so nobody knows what it holds; mend it, or name it in .lockstepignore",
+        "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 was not read and may still define this object; fix it, or list it in .lockstepignore",
       ],
     },
     {

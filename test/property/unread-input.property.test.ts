@@ -1,0 +1,122 @@
+import { gzipSync } from "node:zlib";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { refreshTip } from "../../src/agent/refresh-source.ts";
+import { runPass } from "../../src/agent/run-pass.ts";
+import type { FakeEntry } from "../support/fake-source.ts";
+import { configMapText, openFakeStack } from "../support/fake-stack.ts";
+import { runs } from "../support/property-runs.ts";
+
+type Tree = Readonly<Record<string, FakeEntry>>;
+
+const OBJECT = {
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name: "data" },
+  data: { x: "1" },
+};
+const YAML = stringify(OBJECT);
+
+const text = fc.oneof(
+  fc
+    .tuple(
+      fc.constantFrom<unknown>(OBJECT, [OBJECT], { items: [OBJECT] }, { a: { b: OBJECT } }, YAML),
+      fc.boolean(),
+    )
+    .map(([value, isJson]) => (isJson ? JSON.stringify(value) : stringify(value))),
+  fc.constantFrom(
+    `# grüß\n${YAML}`,
+    `{{ if .on }}\n${YAML}{{ end }}\n`,
+    `${configMapText("beside", "1")}---\n${stringify({ wrapped: OBJECT })}`,
+    `local a = ${JSON.stringify(OBJECT)}; a`,
+    "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nconfigMapGenerator: [{name: data}]\n",
+    "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 1\n",
+    "-----BEGIN AGE ENCRYPTED FILE-----\nAAAA\n",
+  ),
+);
+const encoding = fc.constantFrom<(text: string) => Buffer>(
+  (each) => Buffer.from(each),
+  (each) => Buffer.from(each, "latin1"),
+  (each) => Buffer.from(each, "utf16le"),
+  (each) => Buffer.from(`\uFEFF${each}`, "utf16le"),
+  (each) => Buffer.from(`\uFEFF${each}`, "utf16le").swap16(),
+  (each) => gzipSync(each),
+);
+const extension = fc.oneof(
+  fc.mixedCase(fc.constantFrom(".yaml", ".yml", ".json")),
+  fc.constantFrom("", ".txt", ".yaml.j2", ".yaml.bak", ".jsonnet", ".tgz"),
+  fc.stringMatching(/^\.q[a-z]{1,5}$/),
+);
+/** `store/` is ignored, so only a link brings its files into the stack. */
+const place = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
+  (name, bytes) => ({ [name]: bytes }),
+  (name, bytes) => ({ [`.hidden/a/${name}`]: bytes }),
+  (name, bytes) => ({ [name]: { symlink: "store/blob" }, "store/blob": bytes }),
+  (name, bytes) => ({ moved: { symlink: "store/a" }, [`store/a/${name}`]: bytes }),
+  (name) => ({ [name]: { symlink: "store/missing" } }),
+  (name) => ({ [name]: { symlink: "store/sub/a" }, "store/sub": { submodule: "1" } }),
+  () => ({ moved: { submodule: "1" } }),
+  () => ({ "moved.jsonnet": "k.configMap.new('data')" }),
+);
+const moved = fc
+  .tuple(text, fc.constantFrom("\n", "\r\n", "\r"), encoding, extension, place)
+  .map(([written, end, encode, suffix, put]) =>
+    put(`moved${suffix}`, encode(written.replaceAll("\n", end))),
+  );
+
+const ORDINARY: Tree = {
+  "kept.yaml": configMapText("kept", "1"),
+  "README.md": `# Example\n\n${YAML}`,
+  LICENSE: "Permission is granted.\n",
+  Makefile: "all:\n\tkubectl apply -f .\n",
+  ".gitignore": "*.tmp\n",
+  ".github/workflows/ci.yml": "on: push\njobs: {}\n",
+  "renovate.json": "{}",
+  "values.yaml": "target: {apiVersion: apps/v1, kind: Deployment, name: web}\n",
+  "old.yaml": YAML.replaceAll(/^/gm, "# "),
+  "hack/setup": `#!/bin/sh\nkubectl apply -f - <<EOF\n${YAML}EOF\n`,
+  "docs/logo.png": Buffer.from([0x89, 0x50, 0, 0]),
+  "empty/.gitkeep": "",
+};
+
+/** Syncs the object from a plain manifest, then a commit that has `tree` in place of that manifest. */
+async function replaceManifest(
+  tree: Tree,
+): Promise<{ isLive: boolean; isDesired: boolean; reasons: string }> {
+  const { stack, source, cluster } = openFakeStack();
+  cluster.namespaces.add("shop");
+  for (const files of [{ "data.yaml": YAML }, tree, tree]) {
+    source.commit({ ...ORDINARY, ".lockstepignore": "store/", ...files });
+    await refreshTip(stack);
+    await runPass(stack, { isPreview: false });
+  }
+  const { orphans, problems } = stack.status;
+  const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "data" };
+  return {
+    isLive: (await cluster.read({ id, apiVersion: "v1" })).kind === "present",
+    isDesired: orphans.length === 0 && problems.length === 0,
+    reasons: JSON.stringify([orphans, problems]),
+  };
+}
+
+test("a manifest that moved is read, or its new place is named; its object is never pruned", async () => {
+  await fc.assert(
+    fc.asyncProperty(moved, async (tree) => {
+      const { isLive, isDesired, reasons } = await replaceManifest(tree);
+      expect(isLive).toBe(true);
+      expect(isDesired || reasons.includes("moved")).toBe(true);
+    }),
+    { ...runs(250), seed: 1 },
+  );
+});
+
+test("ignoring the new place prunes the object, whatever else an ordinary repository holds", async () => {
+  await fc.assert(
+    fc.asyncProperty(moved, async (tree) => {
+      const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
+      expect(outcome.isLive).toBe(false);
+    }),
+    { ...runs(30), seed: 1 },
+  );
+});
