@@ -116,7 +116,7 @@ function endWith(error: unknown, output: "text" | "json"): number {
     screen.write(renderRefusal(refusal, screen.palette));
     return EXIT_CODES.refused;
   }
-  log.error(`a defect of this program; please report it: ${detailOf(error)}`);
+  log.error(`internal error; please report it: ${detailOf(error)}`);
   return EXIT_CODES.defect;
 }
 
@@ -138,7 +138,7 @@ function listenForSignals(endCode: number): void {
 
 /** Whatever is still waited for may be left: all state is in the cluster and the repository, and the Lease expires. */
 function endInTime(endCode: number): void {
-  log.warn("an answer did not come in time; the end does not wait for it");
+  log.warn("shutdown timed out; abandoning pending requests");
   process.exit(endCode);
 }
 
@@ -161,7 +161,8 @@ function makeOutside(command: { readonly config: string }, version: string): Out
     seedExample: async (config, stack) => {
       const example = await seedExample(config, stack, configFolder);
       const { url } = stack.source;
-      if (example === "made") log.info(`made the example repository ${url} from manifests-example`);
+      if (example === "made")
+        log.info(`created the example repository ${url} from manifests-example`);
       return example === "other" ? undefined : typedPath(resolve(configFolder, url), process.cwd());
     },
     openEmbedded: async (config) => {
@@ -257,7 +258,7 @@ async function startEmbedded(config: AgentConfig, configFolder: string): Promise
     listen,
     podStartMs,
     onDefect: (error) => {
-      log.error(`a defect of the embedded cluster; please report it: ${detailOf(error)}`);
+      log.error(`internal error in the embedded cluster; please report it: ${detailOf(error)}`);
     },
     report: log.warn.bind(log),
   });

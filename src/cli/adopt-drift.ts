@@ -53,7 +53,7 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
   const expected = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
   return ids
     .filter((id) => parseObjectId(id) === undefined)
-    .map((id) => ({ where: `adopt ${id}`, what: "is no id", expected }));
+    .map((id) => ({ where: `adopt ${id}`, what: "invalid object ID", expected }));
 }
 
 async function adopt(

@@ -12,15 +12,13 @@ const HELP_COLUMNS = 100;
 /** The commands and options as commander knows them. It neither exits nor prints: both end up in `heard`. */
 export function buildProgram(version: string, heard: Heard): Program {
   const program = new Program("lockstep")
-    .description(
-      "Keeps a Kubernetes cluster equal to a Git repository, in the order of its dependencies.",
-    )
+    .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
     .version(version, "--version", "print the version")
     .helpOption("--help", "print this help")
-    .helpCommand("help [command]", "print the help of a command")
-    .option("--config <file>", "the configuration", "agent.config.yaml")
-    .option("--output <format>", "what stdout holds: text or json (graph also: mermaid)", "text")
-    .option("--stack <name>", "only this stack of the configuration")
+    .helpCommand("help [command]", "print help for a command")
+    .option("--config <file>", "path to the configuration file", "agent.config.yaml")
+    .option("--output <format>", "output format: text, json, or mermaid for graph", "text")
+    .option("--stack <name>", "limit the command to this stack")
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {
@@ -47,60 +45,64 @@ function addQuestions(program: Program): void {
     .description("explain each difference between the cluster and Git, without writing anything");
   program
     .command("blame")
-    .description("show who owns which field of an object since when, and by which right")
+    .description(
+      "show which field manager owns each field of an object, since when, and whether it is allowed",
+    )
     .argument(
       "<id>",
-      "the object: Deployment.apps/shop/web, ConfigMap/shop/settings, Namespace/shop",
+      "an object ID, such as Deployment.apps/shop/web, ConfigMap/shop/settings or Namespace/shop",
     );
   program
     .command("consumers")
-    .description("show which workloads use a Secret or ConfigMap, and whether they restart with it")
-    .argument("<id>", "Secret/shop/db, ConfigMap/shop/settings");
+    .description(
+      "show which workloads use a Secret or ConfigMap, and whether they restart when it changes",
+    )
+    .argument("<id>", "an object ID, such as Secret/shop/db or ConfigMap/shop/settings");
 }
 
 function addDisown(program: Program): void {
   program
     .command("disown")
-    .description("take from a Secret or ConfigMap the owners that Wave gave it")
-    .argument("<id>", "Secret/shop/db, ConfigMap/shop/settings")
-    .option("--dry-run", "only say which owners would go");
+    .description("remove the owner references that Wave added to a Secret or ConfigMap")
+    .argument("<id>", "an object ID, such as Secret/shop/db or ConfigMap/shop/settings")
+    .option("--dry-run", "only show which owner references would be removed");
 }
 
 function addAdopt(program: Program): void {
   program
     .command("adopt")
-    .description("write what others changed in the cluster into the files of a working tree")
+    .description("copy drift from the cluster into the manifests of a Git working tree")
     .argument(
       "[ids...]",
-      "only of these objects: Deployment.apps/shop/web, ConfigMap/shop/settings",
+      "limit to these objects, such as Deployment.apps/shop/web or ConfigMap/shop/settings",
     )
     .option(
       "--folder <folder>",
-      "the root of the working tree (default: the source's, or this folder)",
+      "the root of the working tree (default: the local source, or the current folder)",
     )
-    .option("--include-rights", "also RBAC and admission webhooks")
-    .option("--dry-run", "only show the edit");
+    .option("--include-rights", "also adopt changes to RBAC and admission webhooks")
+    .option("--dry-run", "show the diff without editing files");
 }
 
 function addCommands(program: Program): void {
   program.command("run").description("run the agent until it is stopped");
   program
     .command("sync")
-    .description("sync once and wait until every object is ready, or cannot become so")
-    .option("--one-pass", "make exactly one pass and do not wait")
-    .option("--timeout <duration>", "how long to wait at most", "1h")
+    .description("sync once and wait until every object is ready or cannot progress")
+    .option("--one-pass", "run one reconciliation pass and do not wait")
+    .option("--timeout <duration>", "maximum time to wait", "1h")
     .option(
       "--confirm-prune <commit>",
-      "let that commit delete what the brake of pruning holds up",
+      "confirm the deletions of this commit that the prune limit blocks",
     );
   program
     .command("plan")
     .description("show what a sync would do, without writing anything")
-    .option("--ref <branch or commit>", "of another branch or commit of the same repository")
-    .option("--path <folder>", "of a folder of the working tree in place of the stack's path");
+    .option("--ref <branch or commit>", "plan another branch or commit of the same repository")
+    .option("--path <folder>", "plan a local folder instead of the stack's source");
   program
     .command("graph")
-    .description("show what waits for what, by tier: as text, Mermaid or JSON");
+    .description("show the dependency graph by tier, as text, Mermaid or JSON");
   program.command("status").description("show the state of each stack");
   addQuestions(program);
   addAdopt(program);
@@ -110,8 +112,8 @@ function addCommands(program: Program): void {
     .description("run only the embedded cluster, for kubectl, until it is stopped");
   program
     .command("demo")
-    .description("play an upgrade, a foreign edit and a fight on an embedded cluster, and end")
-    .option("--fast", "without the time to read");
+    .description("demonstrate an upgrade, drift and a fight over a field on an embedded cluster")
+    .option("--fast", "skip the pauses for reading");
 }
 
 /** What checks the text, holds a stack still, or lets something go. */
@@ -122,19 +124,22 @@ function addOrders(program: Program): void {
     .argument("[path]", "a folder or file with manifests instead of the stacks' sources");
   program
     .command("suspend")
-    .description("hold a stack still: it is looked at, and nothing of it is written")
+    .description("suspend a stack: keep watching it, but apply no changes")
     .argument("<stack>", "the name of the stack")
-    .option("--reason <text>", "why, for whoever finds it so", "")
-    .option("--until <time>", "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z");
+    .option("--reason <text>", "the reason, shown in the stack's status", "")
+    .option(
+      "--until <time>",
+      "resume after a duration such as 2h, or at a time such as 2030-01-31T12:00:00Z",
+    );
   program
     .command("resume")
-    .description("let a suspended stack go on")
+    .description("resume a suspended stack")
     .argument("<stack>", "the name of the stack");
   program
     .command("release")
-    .description("let an object or a stack go: it stays, and is not Lockstep's any more")
+    .description("stop managing an object or a stack, without deleting it")
     .argument("<id>", "an object such as Deployment.apps/shop/web, or the name of a stack")
-    .option("--dry-run", "only say what would be let go")
-    .option("--timeout <duration>", "how long to wait at most for a running agent", "1m");
+    .option("--dry-run", "only show what would be released")
+    .option("--timeout <duration>", "maximum time to wait for a running agent", "1m");
   addDisown(program);
 }

@@ -46,8 +46,8 @@ export async function findReleased(target: string, scene: Scene): Promise<Parsed
   if (STACK_NAME.test(target)) return findStack(target, scene);
   const id = parseObjectId(target);
   if (id === undefined) {
-    const expected = "an id such as Deployment.apps/shop/web, or the name of a stack";
-    return refuse({ where: "arguments", what: `"${target}" is no id`, expected });
+    const expected = "an object ID such as Deployment.apps/shop/web, or the name of a stack";
+    return refuse({ where: "arguments", what: `invalid object ID "${target}"`, expected });
   }
   return findObject(id, scene);
 }
@@ -62,8 +62,9 @@ function refuse(problem: Problem): Parsed<Released> {
 async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> {
   const config = scene.loaded.config.stacks.find((each) => each.name === name);
   if (config !== undefined && config.mode !== "off") {
-    const what = `the stack ${name} is in the configuration with mode ${config.mode}, so the agent would take it again`;
-    const expected = `mode: off for it, or its removal from the configuration; neither deletes anything`;
+    const what = `the stack ${name} is still configured with mode ${config.mode}, so the agent would manage it again`;
+    const expected =
+      "the stack to have mode: off, or to be removed from the configuration; neither deletes anything";
     return refuse({ where: `stacks: ${name}`, what, expected });
   }
   const stack = leavingStack(name, scene);
@@ -94,13 +95,21 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
   const served = await cluster.findKind(id);
   if (served === undefined) {
     const what = `the cluster does not serve the kind ${kindKey(id)}`;
-    return refuse({ where: "arguments", what, expected: "a kind with its group: Deployment.apps" });
+    return refuse({
+      where: "arguments",
+      what,
+      expected: "a kind with its API group, such as Deployment.apps",
+    });
   }
   if (served.isNamespaced !== (id.namespace !== "")) {
     const expected = served.isNamespaced
       ? `${kindKey(id)}/<namespace>/${id.name}`
       : `${kindKey(id)}/${id.name}`;
-    return refuse({ where: "arguments", what: `${objectKey(id)} is no id of that kind`, expected });
+    return refuse({
+      where: "arguments",
+      what: `${objectKey(id)} does not match the scope of its kind`,
+      expected,
+    });
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
   const seen = await cluster.read(ref);
@@ -119,7 +128,7 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
 /** What is gone is fine as it is, where anybody knows of it; else its id is written wrongly. */
 async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>> {
   const { config } = scene.loaded;
-  const gone = { outcome: "gone", message: "it is not there" } as const;
+  const gone = { outcome: "gone", message: "not found in the cluster" } as const;
   const value = { kind: "nothing", id: objectKey(id), ...gone } as const;
   const checked = await checkOutAll(config.stacks, (stack) =>
     scene.outside.openSource(config, stack),
@@ -153,7 +162,7 @@ async function findPresent(
   const owner = findLiveOwner(live, scene);
   const id = objectKey(ref.id);
   if (owner.kind === "nobody") {
-    const message = "nothing of it is Lockstep's";
+    const message = "not managed by Lockstep";
     return { ok: true, value: { kind: "nothing", id, outcome: "not-ours", message } };
   }
   if (owner.kind === "other") {
@@ -226,8 +235,8 @@ function isOff(manifest: Manifest, { mode, modes }: StackConfig): boolean {
 
 function stillInGit({ place }: Manifest, id: ObjectId): Problem {
   const where = `${place.file}:${place.line}:${place.column}`;
-  const what = `${objectKey(id)} is in Git, so the agent would take it again`;
-  const expected = `the annotation ${CONTROL_KEYS.mode}: "off" there; once it is let go it may be removed from Git, and stays`;
+  const what = `${objectKey(id)} is still in Git, so the agent would manage it again`;
+  const expected = `the annotation ${CONTROL_KEYS.mode}: "off" in its manifest; once released, it can be removed from Git without being pruned`;
   return { where, what, expected };
 }
 

@@ -23,9 +23,9 @@ export async function findUnknownStack(
   if (kinds.length > 0 || unanswered.length > 0) return undefined;
   return {
     where: "arguments",
-    what: `there is no stack ${stack.name}${meantText(suggestKey(stack.name, configured))}`,
+    what: `unknown stack ${stack.name}${meantText(suggestKey(stack.name, configured))}`,
     expected:
-      "a stack of the configuration, or one of which the cluster still holds something; of one that was let go nothing is left",
+      "a configured stack, or one that still has objects in the cluster (a released stack has none)",
   };
 }
 
@@ -44,8 +44,8 @@ export function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Pro
     name === undefined ? suggestKey(key, known.map(objectKey)) : objectKey({ ...id, name });
   return {
     where: "arguments",
-    what: `there is no object ${key}, neither in the cluster nor in Git${meantText(near)}`,
-    expected: "the id of an object of a stack, as `lockstep status` tells it",
+    what: `object ${key} not found in the cluster or in Git${meantText(near)}`,
+    expected: "the ID of a managed object, as shown by `lockstep status`",
   };
 }
 

@@ -20,7 +20,7 @@ export async function keepRunning(
     // oxlint-disable-next-line no-await-in-loop -- one configuration after the other
     loaded = await runOnce(options, loaded, outside);
   }
-  outside.log.info("stopped; the next start goes on from here");
+  outside.log.info("stopped; the next start resumes from the saved state");
   return EXIT_CODES.inSync;
 }
 
@@ -44,7 +44,7 @@ async function runOnce(
     refused = "";
     if (isDeepStrictEqual(taken.loaded, next ?? loaded)) return true;
     for (const lint of taken.lints) outside.log.warn(lint);
-    outside.log.info("the configuration changed; it is taken now");
+    outside.log.info("the configuration changed; reloading");
     next = taken.loaded;
     ended.abort();
     return true;
@@ -64,7 +64,7 @@ async function runOnce(
   return next;
 }
 
-const REFUSED = "the changed configuration is refused, the old one stays in force";
+const REFUSED = "the changed configuration was rejected, the previous one stays active";
 
 interface Taken {
   readonly loaded: LoadedConfig;

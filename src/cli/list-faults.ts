@@ -9,8 +9,8 @@ import type { Line } from "./line.ts";
 export function listFaults(stack: StackStatus): readonly Line[] {
   const name = nameObjects(stack);
   return [
-    ...stack.refusals.map((each) => findingLine("refused", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("problem", describeProblem(each), "bad")),
+    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
     ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),
   ];
 }

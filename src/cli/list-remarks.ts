@@ -49,7 +49,7 @@ export function listRemarks(
       .map((each) => findingLine("restart", describeRestart(each, { ...view, name }), "faint")),
     ...(stack.pullRequest === undefined
       ? []
-      : [findingLine("offer", explainPullRequest(stack.pullRequest), "wait")]),
+      : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
     ...listDeclined(stack.declined ?? [], name),
     ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
     ...stack.lints.map(({ where, what }) => findingLine("lint", `${where}: ${what}`, "faint")),
@@ -99,5 +99,5 @@ function fightTone({ contested }: FightStatus): Tone {
 }
 
 function moreText(count: number): readonly string[] {
-  return count <= 0 ? [] : [`and ${count} more (--output json has all)`];
+  return count <= 0 ? [] : [`and ${count} more (use --output json to see all)`];
 }

@@ -3,6 +3,7 @@ import { describeVersion } from "../core/wording/describe-version.ts";
 import { groupByTier } from "../core/wording/group-by-tier.ts";
 import { isSettled } from "../core/wording/is-settled.ts";
 import { nameObjects } from "../core/wording/name-objects.ts";
+import { PHASE_NAMES } from "../core/wording/phase-names.ts";
 import { describeBlocker } from "./describe-blocker.ts";
 import { describeNotes } from "./describe-notes.ts";
 import type { Line, Tone } from "./line.ts";
@@ -13,6 +14,7 @@ import { textWidth } from "./text-width.ts";
 const SETTLED_MAX = 20;
 /** Columns up to which names are padded. */
 const NAME_COLUMNS_MAX = 60;
+const PHASE_COLUMNS = Math.max(...Object.values(PHASE_NAMES).map((name) => name.length));
 
 const TONES: Readonly<Record<Phase, Tone>> = {
   Pending: "wait",
@@ -60,8 +62,8 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
   return [
     [
       `    ${padded(view.name(id), view.columns)}  `,
-      { text: phase, tone: TONES[phase] },
-      `${" ".repeat(Math.max(0, "DelayingChanges".length - phase.length))}  `,
+      { text: PHASE_NAMES[phase], tone: TONES[phase] },
+      `${" ".repeat(PHASE_COLUMNS - PHASE_NAMES[phase].length)}  `,
       describeVersion(version),
     ],
     ...object.blockers.map((each): Line => [`      ${describeBlocker(each, view)}`]),

@@ -18,12 +18,12 @@ export function listWatch({ watch }: Pick<StackStatus, "watch">): readonly Line[
       return [];
     case "unwatched": {
       const text =
-        "no agent holds the stack's Lease: what changed since then is not in here, and is not taken back";
+        "no agent holds the stack's Lease: this status may be stale, and drift is not being reverted; start one with lockstep run";
       return [findingLine("unwatched", text, "wait")];
     }
     case "unknown": {
       const text =
-        "the stack's Lease cannot be read, so nobody knows whether an agent keeps this up to date";
+        "cannot read the stack's Lease, so this status may be stale; check your access to Leases";
       return [findingLine("unwatched", text, "wait")];
     }
   }

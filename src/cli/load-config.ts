@@ -39,7 +39,7 @@ export async function loadConfig(
   );
   if (stacks.length === 0) {
     const names = config.stacks.map(({ name }) => name).join(", ");
-    const what = `no stack is named ${options.stack ?? ""}`;
+    const what = `unknown stack ${options.stack ?? ""}`;
     return { ok: false, problems: [{ where: "--stack", what, expected: `one of: ${names}` }] };
   }
   return { ok: true, value: { config, stacks, isDefault: read.value === undefined } };
@@ -47,5 +47,5 @@ export async function loadConfig(
 
 function tellDefaults(file: string, { stacks }: AgentConfig, { log }: Pick<Outside, "log">): void {
   const [stack] = stacks;
-  log.info(`there is no ${file}: checked as one stack with namespace ${stack?.namespace ?? ""}`);
+  log.info(`${file} not found: validating as one stack with namespace ${stack?.namespace ?? ""}`);
 }

@@ -67,19 +67,19 @@ function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
   const [first, second] = argv;
   return first === "help" && second !== undefined
     ? refuse([unknownCommand(second, program)])
-    : refuse([argumentProblem("there is no command", listOf(program))]);
+    : refuse([argumentProblem("no command given", listOf(program))]);
 }
 
 function missingArgument(name: string, asked: Asked): Problem {
   const command = asked.heard.command?.name() ?? asked.program.name();
-  return argumentProblem(`${command} needs to be told which ${name}`, `${command} <${name}>`);
+  return argumentProblem(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
 }
 
 function excessArguments(asked: Asked): Problem {
   const chosen = asked.heard.command ?? asked.program;
-  const count = chosen.registeredArguments.length === 0 ? "no argument" : "one argument";
+  const count = chosen.registeredArguments.length === 0 ? "no arguments" : "one argument";
   const what = `${chosen.name()} takes ${count}`;
-  return argumentProblem(what, `what "${helpCommand(asked)}" lists`);
+  return argumentProblem(what, `the arguments listed by "${helpCommand(asked)}"`);
 }
 
 function unknownCommand(name: string, program: Program): Problem {
@@ -94,7 +94,7 @@ function unknownOption(written: string, asked: Asked): Problem {
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
     .flatMap(({ long }) => long ?? [])
     .concat("--help");
-  const expected = suggest(flag, known) ?? `an option that "${helpCommand(asked)}" lists`;
+  const expected = suggest(flag, known) ?? `an option listed by "${helpCommand(asked)}"`;
   return argumentProblem(`unknown option "${flag}"`, expected);
 }
 
@@ -140,31 +140,35 @@ function findWrongOutput(name: string, values: Values): readonly Problem[] {
   const known = name === "graph" ? ["text", "mermaid", "json"] : ["text", "json"];
   const output = textOf(values, "output") ?? "";
   if (known.includes(output)) return [];
-  const what = `${JSON.stringify(output)} is no output of ${name}`;
+  const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
   return [{ where: "--output", what, expected: `one of ${known.join(", ")}` }];
 }
 
 function findWrongTimeout(values: Values): readonly Problem[] {
   const written = textOf(values, "timeout");
   if (written === undefined || timeoutOf(values) > 0) return [];
-  const expected = "a time above zero and up to 24 days, such as 30s, 10m or 1h30m";
-  return [{ where: "--timeout", what: `${JSON.stringify(written)} is no time to wait`, expected }];
+  const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
+  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(written)}`, expected }];
 }
 
 function findWrongRevision(values: Values): readonly Problem[] {
   const written = textOf(values, "confirmPrune");
   if (written === undefined || /^[0-9a-f]{7,40}$/.test(written)) return [];
   const expected =
-    "the commit whose deletes are meant, 7 to 40 hex digits, as lockstep status shows it";
-  return [{ where: "--confirm-prune", what: `${JSON.stringify(written)} is no commit`, expected }];
+    "the SHA of the commit whose deletions to confirm (7 to 40 hex digits), as shown by lockstep status";
+  return [
+    { where: "--confirm-prune", what: `invalid commit SHA ${JSON.stringify(written)}`, expected },
+  ];
 }
 
 function findWrongEnd(values: Values): readonly Problem[] {
   const written = textOf(values, "until");
   const isTime = written === undefined || parseDuration(written) !== undefined || isMoment(written);
   if (isTime) return [];
-  const expected = "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z";
-  return [{ where: "--until", what: `${JSON.stringify(written)} is no time`, expected }];
+  const expected = "resume after a duration such as 2h, or at a time such as 2030-01-31T12:00:00Z";
+  return [
+    { where: "--until", what: `invalid duration or time ${JSON.stringify(written)}`, expected },
+  ];
 }
 
 function isMoment(text: string): boolean {
@@ -174,8 +178,8 @@ function isMoment(text: string): boolean {
 function findConflicts(values: Values): readonly Problem[] {
   const { ref, folder } = previewOf(values);
   if (ref === undefined || folder === undefined) return [];
-  const expected = "one of them: a folder is no commit";
-  return [{ where: "--ref", what: "stands beside --path", expected }];
+  const expected = "only one of the two options";
+  return [{ where: "--ref", what: "cannot be combined with --path", expected }];
 }
 
 function argumentProblem(what: string, expected: string): Problem {

@@ -8,7 +8,7 @@ export function parseSourceId(typed: string): Parsed<ObjectId> {
   const expected = "Secret/[namespace/]name or ConfigMap/[namespace/]name";
   return {
     ok: false,
-    problems: [{ where: typed, what: "is no Secret and no ConfigMap", expected }],
+    problems: [{ where: typed, what: "is not a Secret or ConfigMap ID", expected }],
   };
 }
 

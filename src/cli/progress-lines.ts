@@ -85,8 +85,8 @@ interface ProgressStep {
 function tellCommit({ previous, next }: ProgressStep): readonly string[] {
   const before = previous?.revision ?? "";
   if (next.revision === "" || next.revision === before || isOff(next)) return [];
-  const from = before === "" ? "" : ` after ${shortCommit(before)}`;
-  return [`takes commit ${shortCommit(next.revision)}${from}`];
+  const from = before === "" ? "" : ` (previously ${shortCommit(before)})`;
+  return [`syncing commit ${shortCommit(next.revision)}${from}`];
 }
 
 function tellFaults({ previous, next }: ProgressStep): readonly string[] {
@@ -109,7 +109,7 @@ function tellTiers(step: ProgressStep): readonly string[] {
     const isReleased = earlier.some(isHeld) && !members.some(isHeld);
     const isReady = previous !== undefined && !wasSettled && members.every(isSettled);
     return [
-      ...(isReleased ? [`tier ${tier} is released`] : []),
+      ...(isReleased ? [`tier ${tier} is no longer held`] : []),
       ...members.flatMap((object) => tellObject(object, before.get(object.id), step)),
       ...(isReady ? [`tier ${tier} is ready`] : []),
     ];
@@ -180,7 +180,7 @@ const PHASE_WORDS: Readonly<Record<Phase, string | undefined>> = {
   Stalled: "is stalled",
   Done: "is done",
   Skipped: "is skipped",
-  Pruning: "is being deleted",
+  Pruning: "is being pruned",
 };
 
 function tellPhase(

@@ -19,8 +19,8 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
   const { dryRun } = document;
   return [
     [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, document)}`],
-    ...stack.refusals.map((each) => findingLine("refused", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("problem", describeProblem(each), "bad")),
+    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
     ...stack.edited.map((each) =>
       findingLine(
         dryRun ? "would edit" : "edited",
@@ -29,7 +29,11 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
       ),
     ),
     ...stack.refused.map(({ id, path, message, where }) =>
-      findingLine("left", `${id} ${path}: ${message}${where === "" ? "" : ` (${where})`}`, "wait"),
+      findingLine(
+        "not adopted",
+        `${id} ${path}: ${message}${where === "" ? "" : ` (${where})`}`,
+        "wait",
+      ),
     ),
     ...(dryRun ? stack.files.flatMap(({ diff }) => diff.trimEnd().split("\n").map(diffLine)) : []),
   ];
@@ -40,15 +44,15 @@ function headlineOf(
   { dryRun, folder }: AdoptionDocument,
 ): string {
   if (refusals.some(({ id }) => id === "")) {
-    return "nobody knows, because nothing could be looked at";
+    return "drift is unknown because the cluster or the repository could not be read";
   }
-  if (revision === "") return "nothing is in force yet";
+  if (revision === "") return "no active revision yet";
   if (edited.length + refused.length === 0) {
-    return `nothing to adopt, the cluster is as Git says at ${shortCommit(revision)}`;
+    return `nothing to adopt, the cluster matches Git at ${shortCommit(revision)}`;
   }
   const verb = dryRun ? "would be written" : "written";
-  const left = refused.length === 0 ? "" : `, ${String(refused.length)} left`;
-  return `${countText(edited.length, "difference")} ${verb} into ${countText(files.length, "file")} of ${folder}${left}`;
+  const left = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
+  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${left}`;
 }
 
 function diffLine(line: string): Line {

@@ -36,7 +36,7 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
       ...(blame.isStripped
         ? [
             [
-              "  managedFields is empty: it was reset, or left out on the way; nobody can be named",
+              "  managedFields is empty (reset or stripped), so the field owners are unknown",
             ] as Line,
           ]
         : []),
@@ -61,14 +61,14 @@ function headOf(blame: Blame): Line {
   const special = mode === "enforce" ? "" : `, mode ${mode}`;
   return [
     { text: id, tone: "strong" },
-    ` of ${stack}, ${applied}${git}${special}${judgeText(blame)}`,
+    ` in stack ${stack}, ${applied}${git}${special}${judgeText(blame)}`,
   ];
 }
 
 /** That what was applied is not known is said: then Git's newest counts. */
 function judgeText({ appliedRevision, judgedBy = "" }: Blame): string {
   if (appliedRevision === "" || judgedBy === "" || judgedBy === appliedRevision) return "";
-  return `, judged by Git at ${shortCommit(judgedBy)}`;
+  return `, compared with Git at ${shortCommit(judgedBy)}`;
 }
 
 interface Row {
@@ -85,7 +85,7 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
   return field.owners.map((owner, index) => ({
     who: nameOf(owner),
     age: ageText(owner.at, nowMs),
-    what: index === 0 ? `${field.where}${value}` : `${field.where} too`,
+    what: index === 0 ? `${field.where}${value}` : `${field.where} (shared)`,
     remark: remarkOf(
       owner,
       index === 0 && desired !== undefined ? `Git says ${valueText(desired)}` : "",
@@ -114,7 +114,7 @@ function remarkOf({ why, named }: OwnerBlame, desired: string): string {
 
 function rowOfUnowned({ where, value, desired, why }: UnownedBlame): Row {
   return {
-    who: "nobody",
+    who: "(no owner)",
     age: "",
     what: `${where}${value === null ? "" : ` = ${valueText(value)}`}`,
     remark: `${why}; Git says ${valueText(desired)}`,
@@ -127,7 +127,7 @@ function rowOfSubresource(each: SubresourceBlame, nowMs: number): Row {
     who: nameOf(each),
     age: ageText(each.at, nowMs),
     what: countText(each.fields, "field"),
-    remark: `by the subresource ${each.subresource}, which is never Git's`,
+    remark: `set through the ${each.subresource} subresource, which is not managed from Git`,
     tone: "faint",
   };
 }

@@ -12,7 +12,7 @@ export function renderConsumers({ stacks }: ConsumersDocument, palette: Palette)
 const SOURCES: Readonly<Record<StackConsumers["source"], string>> = {
   present: "",
   absent: ", which is not in the cluster",
-  unreadable: ", which the agent may not read",
+  unreadable: ", which the agent has no permission to read",
 };
 
 function linesOf({ name, id, source, consumers }: StackConsumers): readonly Line[] {
@@ -30,7 +30,7 @@ const EFFECTS: Readonly<
   Record<Consumer["effect"], { readonly text: string; readonly tone: Tone }>
 > = {
   restart: { text: "restarts when it changes", tone: "good" },
-  "next-run": { text: "takes it at its next run", tone: "faint" },
+  "next-run": { text: "picks up changes on its next run", tone: "faint" },
   none: { text: "does not restart", tone: "wait" },
 };
 

@@ -30,13 +30,13 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
   const past = stack.differences.filter(({ state }) => state === "past");
   return [
     [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, present.length)}`],
-    ...stack.refusals.map((each) => findingLine("refused", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("problem", describeProblem(each), "bad")),
+    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
     ...present.flatMap((each) => listDifference(each, nowMs)),
-    ...(past.length === 0 ? [] : [["  taken back before"] as Line]),
+    ...(past.length === 0 ? [] : [["  previously reverted"] as Line]),
     ...past.slice(0, PAST_MAX).map((each): Line => [`    ${sentenceOf(each, nowMs)}`]),
     ...(past.length > PAST_MAX
-      ? [[`    and ${past.length - PAST_MAX} more (--output json has all)`] as Line]
+      ? [[`    and ${past.length - PAST_MAX} more (use --output json to see all)`] as Line]
       : []),
   ];
 }
@@ -44,13 +44,13 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
 function headlineOf(stack: StackDifferences, count: number): string {
   const { refusals, revision, open, suspended } = stack;
   const isWhole = refusals.some(({ id }) => id === "");
-  if (isWhole) return "nobody knows, because nothing could be looked at";
-  if (revision === "") return "nothing is in force yet";
+  if (isWhole) return "drift is unknown because the cluster or the repository could not be read";
+  if (revision === "") return "no active revision yet";
   const commit = shortCommit(revision);
-  const left = isTipRefused(stack) ? "; the newest commit is not applied" : "";
+  const left = isTipRefused(stack) ? "; the latest commit is not applied" : "";
   const hold = suspended === undefined ? "" : "; suspended, nothing is written";
-  if (count === 0) return `the cluster is as Git says at ${commit}${left}${hold}`;
-  return `${countText(count, "difference")} from ${commit}, ${open} open${left}${hold}`;
+  if (count === 0) return `the cluster matches Git at ${commit}${left}${hold}`;
+  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${left}${hold}`;
 }
 
 function listDifference(each: Difference, nowMs: number): readonly Line[] {
@@ -73,5 +73,5 @@ function whenOf(each: Difference, nowMs: number): string {
   if (when === undefined || age === "") return "";
   // That it was seen just now is no more than that it is told.
   if (when.kind === "seen") return age === "0s" ? "" : `, seen ${age} ago`;
-  return `, ${age} ago or before`;
+  return `, at least ${age} ago`;
 }

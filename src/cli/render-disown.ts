@@ -17,14 +17,14 @@ function linesOf(stack: StackDisown): readonly Line[] {
     ...finalizers.map(
       (each): Line => [
         {
-          text: `  ${each} has the finalizer ${WAVE_FINALIZER}: without Wave it never goes`,
+          text: `  ${each} has the finalizer ${WAVE_FINALIZER}, which blocks its deletion once Wave is uninstalled`,
           tone: "wait",
         },
       ],
     ),
     ...kept.map(
       (each): Line => [
-        { text: `  ${each} still owns it: it is no workload of this stack`, tone: "faint" },
+        { text: `  ${each} still owns it: not a workload of this stack`, tone: "faint" },
       ],
     ),
   ];
@@ -32,6 +32,6 @@ function linesOf(stack: StackDisown): readonly Line[] {
 
 function summaryOf({ disowned, dryRun, source }: StackDisown): string {
   if (source === "absent") return " is not in the cluster";
-  if (disowned.length === 0) return " has no owner that Wave gave it for this stack";
+  if (disowned.length === 0) return " has no Wave owner references to workloads of this stack";
   return dryRun ? " would no longer be owned by" : " is no longer owned by";
 }

@@ -27,7 +27,7 @@ type Verb =
   | "release"
   | "delete"
   | "hold"
-  | "answer"
+  | "acknowledge"
   | "leave"
   | "skip";
 
@@ -41,7 +41,7 @@ const VERBS: readonly Verb[] = [
   "release",
   "delete",
   "hold",
-  "answer",
+  "acknowledge",
   "leave",
   "skip",
 ];
@@ -75,7 +75,7 @@ function listPlan(stack: StackStatus, nowMs: number): readonly Line[] {
   return [
     [{ text: stack.name, tone: "strong" }, ": ", headlineOf(stack)],
     ...listFaults(stack),
-    ...(taken.length === 0 ? [] : [["  owned by others so far"]]),
+    ...(taken.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...taken.flatMap((object) => listObject(object, view)),
     ...groupByTier(others).flatMap(([tier, members]) => [
       [`  tier ${tier}`],
@@ -95,11 +95,11 @@ function hasLooked({ refusals, revision }: StackStatus): boolean {
 function headlineOf(stack: StackStatus): string {
   const { problems, revision, tip } = stack;
   if (isTipRefused(stack)) {
-    const count = countText(problems.length, "problem");
-    const rest = revision === "" ? "" : `; this is the plan of ${shortCommit(revision)}`;
+    const count = countText(problems.length, "validation error");
+    const rest = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
     return `${shortCommit(tip)} would not be applied, it has ${count}${rest}`;
   }
-  if (!hasLooked(stack)) return "there is no plan, because nothing could be looked at";
+  if (!hasLooked(stack)) return "no plan, because the cluster or the repository could not be read";
   if (isOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
   return `what a sync of ${shortCommit(revision)} would do${conditionOf(stack)}`;
 }
@@ -114,7 +114,7 @@ const TONES: Readonly<Record<Verb, Tone>> = {
   revert: "wait",
   release: "wait",
   hold: "wait",
-  answer: "wait",
+  acknowledge: "wait",
   leave: "faint",
   skip: "faint",
 };
@@ -123,7 +123,7 @@ const TONES: Readonly<Record<Verb, Tone>> = {
 function conditionOf(stack: StackStatus): string {
   if (stack.suspended !== undefined) return ", if it were not suspended";
   const isObserved = stack.objects.length > 0 && stack.objects.every(isOnlyObserved);
-  return isObserved ? " under enforce; mode: observe writes none of it" : "";
+  return isObserved ? " in enforce mode; mode: observe applies none of it" : "";
 }
 
 function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
@@ -141,7 +141,7 @@ function isTakenOver({ takesOver = [] }: ObjectStatus): boolean {
 
 function verbOf(object: ObjectStatus): Verb | undefined {
   const { action } = object;
-  if (action === "keep") return isAsked(object) ? "answer" : verbOfKept(object);
+  if (action === "keep") return isAsked(object) ? "acknowledge" : verbOfKept(object);
   if (action === "apply" || action === "revert") {
     return isTakenOver(object) ? "take over" : writeVerbOf(object);
   }
@@ -204,7 +204,7 @@ function countsText(objects: readonly ObjectStatus[]): string {
   const parts = [
     ...VERBS.flatMap((verb) => [
       countOf(moved, verb, verb === "skip" ? "skipped" : `to ${verb}`),
-      countOf(moved, `${verb}, observed`, `to ${verb} and only observed`),
+      countOf(moved, `${verb}, observed`, `to ${verb} (observed only)`),
     ]).flatMap((each) => each ?? []),
     ...(unchanged === 0 ? [] : [`${unchanged} unchanged`]),
   ];

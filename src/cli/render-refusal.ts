@@ -5,5 +5,5 @@ import type { Palette } from "./palette.ts";
 
 /** What the cluster or the repository refused, in one line. */
 export function renderRefusal(refusal: RefusalStatus, palette: Palette): string {
-  return paintLines([[{ text: `refused: ${describeRefusal(refusal)}`, tone: "bad" }]], palette);
+  return paintLines([[{ text: `error: ${describeRefusal(refusal)}`, tone: "bad" }]], palette);
 }

@@ -9,10 +9,10 @@ export function renderRelease(document: ReleaseDocument, palette: Palette): stri
   const { dryRun, objects, stack } = document;
   const released = objects.filter(({ outcome }) => outcome === "released").length;
   if (objects.length === 0) {
-    return paintLines([[`${stack}: nothing in the cluster is of it`]], palette);
+    return paintLines([[`${stack}: no managed objects in the cluster`]], palette);
   }
-  const verb = dryRun ? "would be let go" : "let go";
-  const rest = dryRun ? "nothing was written" : "values stay as they are";
+  const verb = dryRun ? "would be released" : "released";
+  const rest = dryRun ? "nothing was written" : "field values are unchanged";
   const of = stack === "" ? "" : `${stack}: `;
   const count =
     released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${rest}`;
@@ -28,7 +28,7 @@ function describe({ id, outcome, message }: ReleasedObject, verb: string): Line 
   return [{ text: WORDS[outcome], tone: TONES[outcome] }, ` ${id}: ${message}`];
 }
 
-const WORDS = { gone: "nothing to do", "not-ours": "nothing to do", refused: "refused" } as const;
+const WORDS = { gone: "nothing to do", "not-ours": "nothing to do", refused: "failed" } as const;
 const TONES = { gone: "faint", "not-ours": "faint", refused: "bad" } as const satisfies Record<
   string,
   Tone

@@ -13,7 +13,7 @@ export function renderSuspension(
   output: "text" | "json",
 ): string {
   if (output === "json") return renderJson({ name: stack, suspended: suspension ?? null });
-  if (suspension === undefined) return `${stack}: goes on\n`;
+  if (suspension === undefined) return `${stack}: resumed\n`;
   const until = suspension.until === "" ? "" : ` until ${suspension.until}`;
-  return `${stack}: is suspended${until}\n`;
+  return `${stack}: suspended${until}\n`;
 }

@@ -96,7 +96,7 @@ async function startEmbedded(
   if (config.cluster.connect !== "embedded") return undefined;
   const embedded = await outside.openEmbedded(config);
   const { isOwn, kubeconfig } = embedded;
-  const where = isOwn ? "runs in this process" : "is the one that another process runs";
+  const where = isOwn ? "runs in this process" : "is already running in another process";
   outside.log.info(`the embedded cluster ${where}`, { kubeconfig });
   return embedded;
 }
@@ -106,11 +106,13 @@ function tellStart({ config, stacks }: LoadedConfig, { log }: Outside): void {
   for (const { name, source } of stacks) {
     const { branch, path } = source;
     const folder = path === "." ? "" : `, folder ${path}`;
-    log.info(`follows ${branch} of ${maskCredentials(source.url)}${folder}`, { stack: name });
+    log.info(`tracking branch ${branch} of ${maskCredentials(source.url)}${folder}`, {
+      stack: name,
+    });
   }
-  log.info(`the page is ${urlOf(config.agent.page)}`);
+  log.info(`status page at ${urlOf(config.agent.page)}`);
   const { hooks } = config.agent;
-  if (hooks !== undefined) log.info(`takes hooks of forges at ${urlOf(hooks.listen)}/hooks/git`);
+  if (hooks !== undefined) log.info(`listening for webhooks at ${urlOf(hooks.listen)}/hooks/git`);
 }
 
 function urlOf({ host, port }: Listen): string {

@@ -15,8 +15,8 @@ export async function runCluster(config: AgentConfig, outside: Outside): Promise
 
 function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
   const state = isOwn
-    ? "The embedded cluster runs; Ctrl-C stops it, and the next start goes on from there."
-    : "Another process runs the embedded cluster of this work folder.";
+    ? "The embedded cluster is running. Press Ctrl-C to stop it; its state is kept for the next start."
+    : "The embedded cluster for this workDir is already running in another process.";
   // What is exported is to hold in every folder.
   const path = kubeconfig.startsWith("/")
     ? shellText(kubeconfig)
@@ -26,8 +26,11 @@ function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
 
 const TO_TRY: readonly Line[] = [
   command("kubectl create deployment web --image=web:1.0.0 --replicas=3"),
-  command("kubectl set image deployment/web web=web:2.0.0", "its pods roll, one after the other"),
-  command("kubectl set image deployment/web web=web:broken-3.0.0", "an image that nobody has"),
+  command("kubectl set image deployment/web web=web:2.0.0", "starts a rolling update"),
+  command(
+    "kubectl set image deployment/web web=web:broken-3.0.0",
+    "simulates an image pull failure",
+  ),
 ];
 
 function command(text: string, note = ""): Line {

@@ -126,15 +126,21 @@ function findConfirmProblems(
 ): readonly Problem[] {
   const count = config.stacks.length;
   if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
-  const expected = "--stack <name> beside it: whose deletes are confirmed";
-  return [{ where: "--confirm-prune", what: `is of one stack, and there are ${count}`, expected }];
+  const expected = "--stack <name> to select the stack whose deletions to confirm";
+  return [
+    {
+      where: "--confirm-prune",
+      what: `applies to one stack, but ${count} are configured`,
+      expected,
+    },
+  ];
 }
 
 /** A confirmation is for what a person has seen: the branch may have moved since. */
 function withWrongCommit({ status: seen, tip, setup }: Stack, commit: string): StackStatus {
   const where = "--confirm-prune";
-  const what = `${commit} is not the tip of the stack ${setup.config.name}, nothing was confirmed`;
-  const expected = tip === "" ? "a repository that answers" : tip;
+  const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
+  const expected = tip === "" ? "a reachable repository" : tip;
   return { ...seen, inSync: false, problems: [{ where, what, expected }] };
 }
 
@@ -159,8 +165,14 @@ async function findPlanProblems(
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
   if (stacks.length > 1) {
-    const expected = "--stack <name> beside it: which stack the folder is of";
-    return [{ where: "--path", what: `is of one stack, and there are ${stacks.length}`, expected }];
+    const expected = "--stack <name> to select the stack that the folder belongs to";
+    return [
+      {
+        where: "--path",
+        what: `applies to one stack, but ${stacks.length} are configured`,
+        expected,
+      },
+    ];
   }
   const found = await findFolder(folder);
   if (!found.ok) return found.problems;

@@ -23,7 +23,7 @@ export async function showBlame(
 ): Promise<number> {
   const id = parseObjectId(command.id);
   if (id === undefined) {
-    return showProblems(command, [problemOf(command, "is no id", ID)], outside);
+    return showProblems(command, [problemOf(command, "invalid object ID", ID)], outside);
   }
   const answers = await withStacks(loaded, outside, async ({ stack }) => blameObject(stack, id));
   return showAnswer(command, chooseAnswer(answers), { loaded, outside });
@@ -63,13 +63,22 @@ function showAnswer(
       return EXIT_CODES.inSync;
     }
     case "missing": {
-      const what = `Git has it in the stack ${answer.stack}, the cluster does not have it`;
-      showProblems(command, [problemOf(command, what, "a sync makes it")], outside);
+      const what = `is in Git (stack ${answer.stack}) but not in the cluster`;
+      showProblems(
+        command,
+        [problemOf(command, what, "a live object; run lockstep sync to create it")],
+        outside,
+      );
       return EXIT_CODES.open;
     }
     case "unmanaged": {
-      const what = "is in the cluster and no stack's, so nobody takes anything of it back";
-      return showProblems(command, [problemOf(command, what, `an object of ${stacks}`)], outside);
+      const what =
+        "exists in the cluster but is not managed by any stack, so changes to it are not reverted";
+      return showProblems(
+        command,
+        [problemOf(command, what, `an object managed by ${stacks}`)],
+        outside,
+      );
     }
     case "unreadable":
       return showRefusal(
@@ -92,8 +101,8 @@ function showUnknown(
 ): number {
   if (refusal !== undefined) return showRefusal(command, refusal, outside);
   if (problems.length > 0) return showProblems(command, problems, outside);
-  const what = "is neither in Git nor in the cluster";
-  const expected = `an object of ${stacks} with the group of its kind, as lockstep graph prints them`;
+  const what = "not found in the cluster or in Git";
+  const expected = `an object managed by ${stacks}, with its API group, as shown by lockstep graph`;
   return showProblems(command, [problemOf(command, what, expected)], outside);
 }
 

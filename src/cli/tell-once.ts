@@ -7,7 +7,7 @@ export function tellOnce(stack: StackStatus): StackStatus {
   function shorten(object: ObjectStatus): ObjectStatus {
     const { cause, id } = object;
     if (cause === undefined || !told.has(JSON.stringify([id, cause.reason]))) return object;
-    return { ...object, cause: { ...cause, reason: `refused (${cause.reason})`, message: "" } };
+    return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
   return { ...stack, objects: stack.objects.map(shorten) };
 }

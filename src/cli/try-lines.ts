@@ -19,13 +19,13 @@ export function tryLines(surroundings: Surroundings): readonly Line[] {
   const kubectl = `kubectl --kubeconfig ${shellText(kubeconfig)}`;
   return [
     [],
-    [`All is in sync; the page is ${pageUrl}. Three things to try in another terminal:`],
+    [`Everything is in sync; status page at ${pageUrl}. Try these in another terminal:`],
     [],
-    ["  Edit the cluster past Git. It is undone at once, and reported:"],
+    ["  Edit the cluster directly. Lockstep reverts the change and reports it:"],
     command(`${kubectl} -n shop set image deployment/web web=web:9.9.9`),
     ["  Read the report:"],
     command(`${git} show ${shellText(`${branch}:${report}`)}`),
-    ["  Take the last commit back: the versions go down, web first. Run it again: up, db first:"],
+    ["  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:"],
     command(`${git} revert --no-edit HEAD`),
     [],
   ];

@@ -76,7 +76,7 @@ function showFound({ problems, objects, leftOut }: Found, stacks: number, outsid
     outside.stderr.write(renderProblems(problems, palette) + paintLines(files, palette));
     return;
   }
-  const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no problem`;
+  const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
   outside.stdout(paintLines([[counts], ...files], outside.palette));
 }
 

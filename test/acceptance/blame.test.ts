@@ -49,7 +49,7 @@ describeReal("Who owns what, as it is judged", () => {
     const lines = await blamed(stack, web());
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;
     // Who scales what nobody owns is not recorded.
-    expect(lines).toContain(`nobody spec.replicas = 5 (released: ${hpa} sets it; Git says 2)`);
+    expect(lines).toContain(`(no owner) spec.replicas = 5 (released: ${hpa} sets it; Git says 2)`);
     expect(lines.find((line) => line.includes("labels.tier"))).toMatch(
       /^anna Update \S+ metadata\.labels\.tier = "z" \(released by a rule \(ignore \/metadata\/labels\/tier\); Git says "a"\)$/,
     );
@@ -81,7 +81,9 @@ describeReal("Who owns what, as it is judged", () => {
     const lost = { metadata: { annotations: { "lockstep.dev/revision": "f".repeat(40) } } };
     await admin().patch(targetIn(stack.namespace, settings("sea", {})), { merge: lost });
     const [head, ...lines] = await blamed(stack, settings("sea", {}));
-    expect(head).toMatch(new RegExp(`applied at fffffff, judged by Git at ${newest.slice(0, 7)}$`));
+    expect(head).toMatch(
+      new RegExp(`applied at fffffff, compared with Git at ${newest.slice(0, 7)}$`),
+    );
     expect(lines.find((line) => line.includes("data.sky"))).toContain('Git says "red"');
   });
 });

@@ -47,7 +47,7 @@ describeReal("Differences that a rule lets be", () => {
         { stacks: [found] },
         { nowMs: Date.now(), palette: PLAIN },
       ).split("\n");
-      expect(told[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 open$/);
+      expect(told[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
       for (const line of expected) expect(told.join("\n")).toContain(line);
       // oxlint-disable-next-line no-await-in-loop -- as above
       const { drift } = await synced(stack);

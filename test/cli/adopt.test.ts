@@ -55,7 +55,7 @@ describeReal("lockstep adopt", () => {
     expect([shown.code, shown.stdout.split("\n")]).toEqual([
       0,
       [
-        "shop: 1 difference would be written into 1 file of tree",
+        "shop: 1 difference would be written to 1 file in tree",
         `  would edit: ${FILE}:7: ${id} /data/colour`,
         `--- a/${FILE}`,
         `+++ b/${FILE}`,
@@ -93,6 +93,6 @@ describeReal("lockstep adopt", () => {
     const elsewhere = await run("adopt", `ConfigMap/sky`);
     expect([elsewhere.code, elsewhere.stdout.includes("its file is not there")]).toEqual([1, true]);
     const wrong = await run("adopt", "sky");
-    expect([wrong.code, wrong.stderr.includes("adopt sky: is no id")]).toEqual([2, true]);
+    expect([wrong.code, wrong.stderr.includes("adopt sky: invalid object ID")]).toEqual([2, true]);
   });
 });

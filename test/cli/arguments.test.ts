@@ -35,14 +35,17 @@ describe("The command line, without a cluster", () => {
   });
 
   test.each([
-    { args: "", says: "arguments: there is no command; expected one of run, sync, plan" },
+    { args: "", says: "arguments: no command given; expected one of run, sync, plan" },
     { args: "snyc", says: 'arguments: unknown command "snyc"; did you mean "sync"?' },
     { args: "sync --one-pas", says: 'unknown option "--one-pas"; did you mean "--one-pass"?' },
-    { args: "sync --timeout soon", says: '--timeout: "soon" is no time to wait; expected' },
-    { args: "plan --output xml", says: '"xml" is no output of plan; expected one of text, json' },
-    { args: "status shop", says: "status takes no argument; expected" },
+    { args: "sync --timeout soon", says: '--timeout: invalid duration "soon"; expected' },
+    {
+      args: "plan --output xml",
+      says: 'invalid output format "xml" for plan; expected one of text, json',
+    },
+    { args: "status shop", says: "status takes no arguments; expected" },
     { args: "sync --stack", says: "--stack <name> has no value; expected a value after it" },
-    { args: "sync --stack web", says: "--stack: no stack is named web; expected one of: shop" },
+    { args: "sync --stack web", says: "--stack: unknown stack web; expected one of: shop" },
     { args: "sync --config no.yaml", says: "no.yaml: there is no such file; expected" },
     { args: "sync --config .", says: ".: it is a folder; expected a configuration file" },
     {
@@ -54,7 +57,7 @@ describe("The command line, without a cluster", () => {
     { args: "validate broken.yaml", says: "broken.yaml: it is a file; expected its folder, ." },
     {
       args: "run --config ledger.yaml",
-      says: "ledger.yaml:5:24: stacks[0].reports.branch cannot stand beside the source branch",
+      says: "ledger.yaml:5:24: stacks[0].reports.branch conflicts with the source branch",
     },
   ])("`lockstep $args` is a problem in words, with exit code 2", async ({ args, says }) => {
     const words = args.split(" ").filter((word) => word !== "");
@@ -72,6 +75,6 @@ describe("The command line, without a cluster", () => {
     const document = checkSchema("status-document", stdout);
     expect(document).toMatchObject({ stacks: [], problems: [{ where: "ledger.yaml:5:24" }] });
     expect(stdout).toContain("reports.branch");
-    expect(stdout).toContain("a branch of its own");
+    expect(stdout).toContain("a dedicated branch");
   });
 });

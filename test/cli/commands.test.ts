@@ -108,7 +108,7 @@ describeReal("The commands on a cluster", () => {
   test("in a pipe every command prints words without escape codes, the result on stdout", async () => {
     await place.commit(manifestFiles(settings("colours", { sky: "red" }), DB, WEB));
     const said: readonly (readonly [string, number, RegExp])[] = [
-      ["validate", 0, /^\d+ objects in 1 stack, no problem\n$/],
+      ["validate", 0, /^\d+ objects in 1 stack, no errors\n$/],
       ["graph", 0, /^tier 0\n(?: .*\n)+tier 1\n {2}Deployment\.apps\/\S+\/web\n {4}after .*db/],
       ["graph --output mermaid", 0, /^flowchart LR\n[\s\S]*-->\|"rolled-out"\|/],
       [

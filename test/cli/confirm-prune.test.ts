@@ -17,6 +17,6 @@ test("B11: a confirmation is of one stack: among several it has to be named", as
   const { code, stderr } = await lockstep(["sync", "--confirm-prune", "c0ffee12"], { folder });
   expect(code).toBe(2);
   expect(stderr).toContain("--confirm-prune");
-  expect(stderr).toContain("is of one stack, and there are 2");
-  expect(stderr).toContain("--stack <name> beside it");
+  expect(stderr).toContain("applies to one stack, but 2 are configured");
+  expect(stderr).toContain("--stack <name> to select the stack");
 });

@@ -52,7 +52,7 @@ spec:
 `;
 
 const TEXT = `example: 3 workloads use Secret/shop/login
-  CronJob.batch/shop/nightly takes it at its next run: its next run reads what is there then
+  CronJob.batch/shop/nightly picks up changes on its next run: its next run reads what is there then
       envFrom of container main
   Deployment.apps/shop/calm does not restart: lockstep.dev/restart is off
       envFrom of container main
@@ -66,7 +66,7 @@ async function openInSync(): Promise<EmbeddedWorkplace> {
   const place = await openEmbeddedWorkplace();
   await writeFile(join(place.folder, "manifests-example/shop/more.yaml"), MORE);
   const agent = startLockstep(["run"], place);
-  await eventually("all is in sync", () => agent.said().includes("All is in sync"));
+  await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
   agent.signal("SIGINT");
   await agent.ended;
   const cluster = startLockstep(["cluster"], place);
@@ -125,7 +125,7 @@ describe("`consumers`, and what the other commands tell of restarts", () => {
     );
     for (const [index, { code, stderr, stdout }] of ends.entries()) {
       expect([wrong[index], code, stdout]).toEqual([wrong[index], 2, ""]);
-      expect(stderr).toContain("is no Secret and no ConfigMap");
+      expect(stderr).toContain("is not a Secret or ConfigMap ID");
       expect(stderr).toContain("Secret/[namespace/]name or ConfigMap/[namespace/]name");
     }
     expect((await lockstep(["consumers"], { folder })).code).toBe(2);

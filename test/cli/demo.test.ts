@@ -34,12 +34,14 @@ describe("`lockstep demo`", () => {
       "web",
     ]);
     expect(upgrade).toMatch(/waits +Deployment\/shop\/web for .*: it runs 1\.4\.0, 1\.5\.0 wanted/);
-    expect(upgrade).toContain("nothing ran above what it depends on");
-    expect(edit).toMatch(/\d+ ms after the edit the Deployment was as Git says/);
+    expect(upgrade).toContain("no object was ahead of its dependencies");
+    expect(edit).toMatch(/\d+ ms after the edit, the Deployment matched Git again/);
     expect(edit).toMatch(/drift +Deployment\/shop\/web: kubectl-edit/);
     expect(edit).toContain("│ # Drift of example on demo");
     expect(edit).toContain("│ | State | Difference: Git → cluster | Who, when |");
-    expect(fight.match(/night-scaler sets replicas to 1; 3 again after \d+ ms/g)).toHaveLength(6);
+    expect(
+      fight.match(/night-scaler sets replicas to 1; reverted to 3 after \d+ ms/g),
+    ).toHaveLength(6);
     expect(fight).toMatch(/│ +`night-scaler` \(`Update, recorded`\)/);
     expect(stdout).not.toContain("\u001B");
     expect([await readdir(folder), await readdir(temporary)]).toEqual([[], []]);
@@ -54,7 +56,7 @@ describe("`lockstep demo`", () => {
     const { code, stderr } = await demo.ended;
     expect({ code, stderr }).toEqual({
       code: 1,
-      stderr: "The demo was stopped; nothing is left of it.\n",
+      stderr: "The demo was stopped and its temporary files were removed.\n",
     });
     expect(Date.now() - askedAt).toBeLessThan(3_000);
     expect(await readdir(temporary)).toEqual([]);
@@ -65,7 +67,7 @@ describe("`lockstep demo`", () => {
     const env = { TMPDIR: join(folder, "none") };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-    expect(stderr).toMatch(/^refused: .*none: cannot be written; set TMPDIR to a folder that can/);
+    expect(stderr).toMatch(/^error: .*none: cannot be written; set TMPDIR to a folder that can/);
   });
 });
 

@@ -51,7 +51,7 @@ describeReal("lockstep disown", () => {
     const { namespace } = place;
     const id = `Secret/${namespace}/db`;
     const web = `Deployment.apps/${namespace}/web`;
-    const left = `  ${web} has the finalizer wave.pusher.com/finalizer: without Wave it never goes\n`;
+    const left = `  ${web} has the finalizer wave.pusher.com/finalizer, which blocks its deletion once Wave is uninstalled\n`;
     expect(await run("disown", id, "--dry-run")).toMatchObject({
       code: 0,
       stdout: `shop: ${id} would no longer be owned by\n  ${web}\n${left}`,
@@ -62,7 +62,7 @@ describeReal("lockstep disown", () => {
     });
     expect(await run("disown", id)).toMatchObject({
       code: 0,
-      stdout: `shop: ${id} has no owner that Wave gave it for this stack\n`,
+      stdout: `shop: ${id} has no Wave owner references to workloads of this stack\n`,
     });
     const again = await run("disown", "Secret/nowhere", "--output", "json");
     expect([again.code, checkSchema("disown-document", again.stdout)]).toEqual([
@@ -83,6 +83,6 @@ describeReal("lockstep disown", () => {
     ]);
     const wrong = await run("disown", web);
     expect(wrong.code).toBe(2);
-    expect(wrong.stderr).toContain("is no Secret and no ConfigMap");
+    expect(wrong.stderr).toContain("is not a Secret or ConfigMap ID");
   });
 });

@@ -13,13 +13,13 @@ import { lockstep, type RunningLockstep, startLockstep } from "../support/run-lo
 
 const COMMANDS = ["cluster", "run"] as const;
 const MAPS = "/api/v1/namespaces/default/configmaps";
-const RUNS = "The embedded cluster runs";
+const RUNS = "The embedded cluster is running";
 
 /** The refusal of the whole program: nothing on stdout, one sentence on stderr. */
 async function refusalOf(command: string, folder: string): Promise<string> {
   const { code, stdout, stderr } = await lockstep([command], { folder });
   expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-  const refusals = stderr.split("\n").filter((line) => line.startsWith("refused: "));
+  const refusals = stderr.split("\n").filter((line) => line.startsWith("error: "));
   expect(refusals).toHaveLength(1);
   expect(stderr).not.toMatch(/\n {4}at /);
   return refusals[0] ?? "";
@@ -44,7 +44,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     const port = typeof address === "object" ? address?.port : undefined;
     const { folder } = await openEmbeddedWorkplace({ listen: `127.0.0.1:${port}` });
     expect(await refusalOf(command, folder)).toBe(
-      `refused: the embedded cluster cannot listen on 127.0.0.1:${port}: another program has this port: stop it, or set cluster.embedded.listen to a free one (port-in-use)`,
+      `error: the embedded cluster cannot listen on 127.0.0.1:${port}: the port is already in use: stop the process that uses it, or set cluster.embedded.listen to a free port (port-in-use)`,
     );
   });
 
@@ -53,8 +53,8 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     await writeFile(join(folder, ".lockstep"), "a file");
     const says = {
       cluster:
-        /^refused: The embedded cluster cannot write into its folder .*\.lockstep\/cluster \(E\w+\): make it writable, or set another workDir \(folder-not-writable\)$/,
-      run: /^refused: the work folder .*\.lockstep: a part of its path is a file \(ENOTDIR\) \(no-work-folder\); set agent\.workDir to a folder that this process may write to$/,
+        /^error: The embedded cluster cannot write into its folder .*\.lockstep\/cluster \(E\w+\): make it writable, or change agent\.workDir \(folder-not-writable\)$/,
+      run: /^error: the work folder .*\.lockstep: a part of its path is a file \(ENOTDIR\) \(no-work-folder\); set agent\.workDir to a folder that this process may write to$/,
     };
     expect(await refusalOf(command, folder)).toMatch(says[command]);
   });
@@ -63,7 +63,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     const { folder, kubeconfig } = await openEmbeddedWorkplace();
     await mkdir(kubeconfig, { recursive: true });
     expect(await refusalOf(command, folder)).toMatch(
-      /^refused: .*\.lockstep\/kubeconfig.*\(folder-not-writable\)$/,
+      /^error: .*\.lockstep\/kubeconfig.*\(folder-not-writable\)$/,
     );
   });
 
@@ -78,7 +78,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     await writeFile(state, written);
     expect(await refusalOf(command, folder)).toMatch(
       new RegExp(
-        `^refused: The embedded cluster's state file .*state\\.jsonl has format ${version} of ${which} Lockstep, and this one reads format 1: remove it to start with an empty cluster, or use that Lockstep \\(${code}\\)$`,
+        `^error: The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version \\(${code}\\)$`,
       ),
     );
     expect(await readFile(state)).toEqual(written);
@@ -94,7 +94,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     bytes.write("#", bytes.length / 2, "latin1");
     await writeFile(state, bytes);
     expect(await refusalOf(command, folder)).toMatch(
-      /is damaged at byte \d+: remove it to start with an empty cluster, or put a copy of it back \(state-damaged\)$/,
+      /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup \(state-damaged\)$/,
     );
   });
 });
@@ -126,7 +126,9 @@ test("of two that start at once one runs the cluster and the other joins it", as
   const both = [startLockstep(["cluster"], { folder }), startLockstep(["cluster"], { folder })];
   const joined = await Promise.race(both.map(async (each) => each.ended));
   expect(joined).toMatchObject({ code: 0, stderr: "" });
-  expect(joined.stdout).toContain("Another process runs the embedded cluster");
+  expect(joined.stdout).toContain(
+    "The embedded cluster for this workDir is already running in another process",
+  );
   for (const each of both) each.signal("SIGINT");
   const ended = await Promise.all(both.map(async (each) => each.ended));
   expect(ended.map(({ code }) => code)).toEqual([0, 0]);

@@ -13,7 +13,7 @@ const END_MS = 3_000;
 /** `run`, once the hint says that all is in sync. */
 async function startInSync({ folder }: EmbeddedWorkplace): Promise<RunningLockstep> {
   const agent = startLockstep(["run"], { folder });
-  await eventually("all is in sync", () => agent.said().includes("All is in sync"));
+  await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
   return agent;
 }
 
@@ -41,9 +41,9 @@ describe("`run` with the embedded cluster", () => {
     const place = await openEmbeddedWorkplace();
     const agent = await startInSync(place);
     const said = agent.said();
-    expect(said).toContain("made the example repository .lockstep/repository");
+    expect(said).toContain("created the example repository .lockstep/repository");
     expect(said).toContain("the embedded cluster runs in this process");
-    expect(said).toContain(`the page is ${place.page}`);
+    expect(said).toContain(`status page at ${place.page}`);
     expect(said).toContain("example: Deployment/shop/web waits for Deployment/shop/api");
     expect(said).toMatch(/example: in sync at [0-9a-f]{7} \(10 objects\)/);
 
@@ -65,7 +65,7 @@ describe("`run` with the embedded cluster", () => {
     const { code, stdout, stderr } = await agent.ended;
     expect({ code, stdout }).toEqual({ code: 0, stdout: "" });
     expect(Date.now() - askedAt).toBeLessThan(END_MS);
-    expect(stderr).not.toMatch(/\n {4}at |defect/);
+    expect(stderr).not.toMatch(/\n {4}at |internal error/);
   });
 
   test.each(["SIGINT", "SIGKILL"] as const)(
@@ -102,7 +102,7 @@ describe("`run` with the embedded cluster", () => {
     expect(status.stdout).toMatch(/^example: in sync at [0-9a-f]{7} \(10 objects\)\n/);
     expect(plan.stdout).toContain("10 unchanged; nothing was written");
     expect(cluster.stdout).toContain(
-      "Another process runs the embedded cluster of this work folder.",
+      "The embedded cluster for this workDir is already running in another process.",
     );
     agent.signal("SIGINT");
     expect(await agent.ended).toMatchObject({ code: 0 });
@@ -133,7 +133,7 @@ describe("`cluster`", () => {
     const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toMatch(
-      /^agent\.config\.yaml:\d+:\d+: cluster\.embedded\.listen is an address that other machines reach; expected /,
+      /^agent\.config\.yaml:\d+:\d+: cluster\.embedded\.listen is not a loopback address; expected /,
     );
   });
 
@@ -149,7 +149,7 @@ describe("`cluster`", () => {
     const { folder } = await openEmbeddedWorkplace({ listen: `127.0.0.1:${port}` });
     const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-    expect(stderr).toMatch(new RegExp(`^refused: .*127\\.0\\.0\\.1:${port}.*\\(port-in-use\\)\n$`));
+    expect(stderr).toMatch(new RegExp(`^error: .*127\\.0\\.0\\.1:${port}.*\\(port-in-use\\)\n$`));
   });
 });
 

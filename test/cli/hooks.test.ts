@@ -23,7 +23,7 @@ describeReal("A running agent with hooks in its configuration", () => {
     await place.configure({ agent: hooksAt(first) });
     const agent = startLockstep(["run"], { folder: place.folder, env: { HOOK_SECRET: SECRET } });
     await eventually("it is ready", async () => (await fetch(`${place.probes}/readyz`)).ok);
-    expect(agent.said()).toContain(`takes hooks of forges at http://127.0.0.1:${first}/hooks/git`);
+    expect(agent.said()).toContain(`listening for webhooks at http://127.0.0.1:${first}/hooks/git`);
 
     const headers = gitlabHeaders(SECRET);
     expect(await sendHook(first, { body: "{}", headers })).toMatchObject({ status: 202 });
@@ -44,7 +44,7 @@ describeReal("A running agent with hooks in its configuration", () => {
 
     agent.signal("SIGTERM");
     expect((await agent.ended).code).toBe(0);
-    expect(agent.said()).toContain("its signature is not of the secret in agent.hooks");
+    expect(agent.said()).toContain("its signature does not match the secret in agent.hooks");
     expect(agent.said()).not.toContain(SECRET);
   });
 });

@@ -66,7 +66,7 @@ const REFUSED: readonly Refused[] = [
     what: "wrong credentials",
     change: async (place) => kubeconfigIn(place, { token: WRONG_TOKEN }),
     code: "unauthorized",
-    says: /the API server does not accept the credentials/,
+    says: /the API server rejected the credentials/,
     advice: /renew the credentials, or name others/,
   },
   {
@@ -74,7 +74,7 @@ const REFUSED: readonly Refused[] = [
     change: () => ({ cluster: { kubeconfig: "nowhere/config" } }),
     code: "no-cluster",
     says: /kubeconfig .*nowhere\/config: there is no such file/,
-    advice: /name a kubeconfig and context in the configuration/,
+    advice: /set cluster\.kubeconfig and cluster\.context/,
   },
 ];
 
@@ -117,7 +117,7 @@ describeReal("A world that says no", () => {
       );
       expect(refusals).toMatchObject([{ id: "", code: refusal }]);
       expect(textAt(refusals[0] ?? null, "message")).toMatch(says);
-      const line = asText.stdout.split("\n").find((each) => each.includes("refused: "));
+      const line = asText.stdout.split("\n").find((each) => each.includes("error: "));
       expect(line).toMatch(says);
       expect(line).toMatch(advice);
       const { namespace, user } = place;
@@ -126,7 +126,7 @@ describeReal("A world that says no", () => {
       expect(textAt(await admin().get(targetIn(namespace, COLOURS)), "data", "sky")).toBe("blue");
       const all = [asJson, asText].flatMap(({ stdout, stderr }) => [stdout, stderr]).join("\n");
       expect(all).not.toContain(WRONG_TOKEN);
-      expect(all).not.toMatch(/\n {4}at |a defect of this program/);
+      expect(all).not.toMatch(/\n {4}at |internal error/);
       await place.configure();
       await place.reset(good);
     },
@@ -142,7 +142,7 @@ describeReal("A world that says no", () => {
     expect(code).toBe(3);
     expect(stdout).toMatch(/the work folder .*a-file\/work.*: a part of its path is a file/);
     expect(stdout).toContain("set agent.workDir to a folder that this process may write to");
-    expect(stderr).not.toContain("a defect of this program");
+    expect(stderr).not.toContain("internal error");
     await place.configure();
   });
 
@@ -163,7 +163,7 @@ describeReal("A world that says no", () => {
       expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
       expect(stderr).toMatch(
         new RegExp(
-          `refused: .*127\\.0\\.0\\.1:${port}: .*set another agent\\.${which} in the config`,
+          `error: .*127\\.0\\.0\\.1:${port}: .*change agent\\.${which} in the configuration`,
         ),
       );
       expect(await auditSince(mark, { user: place.user.name })).toEqual([]);

@@ -75,7 +75,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     const mark = await auditMark();
     const released = await run("release", "shop");
     expect(released).toMatchObject({ code: 0 });
-    expect(released.stdout).toContain("2 objects let go");
+    expect(released.stdout).toContain("2 objects released");
     expect([...(await entries(SKY)), ...(await entries(WEB))]).not.toContain("lockstep Apply");
     await eventually("nothing of the stack is in the agent's namespace", async () => {
       const found = await Promise.all(ownObjects(place).map(async (each) => admin().find(each)));

@@ -76,7 +76,10 @@ describeReal("lockstep release", () => {
 
     const released = await run("release", idIn(place.namespace, WEB));
 
-    expect([released.code, released.stdout.includes("let go Deployment.apps")]).toEqual([0, true]);
+    expect([released.code, released.stdout.includes("released Deployment.apps")]).toEqual([
+      0,
+      true,
+    ]);
     expect(await writesOf(mark)).toEqual(["patch deployments/web 200"]);
     const after = await live(WEB);
     expect(after["spec"]).toEqual(before["spec"]);
@@ -136,7 +139,9 @@ describeReal("lockstep release", () => {
     expect(object.stderr).toContain('lockstep.dev/mode: "off"');
     const stack = await run("release", "shop");
     expect(stack).toMatchObject({ code: 2, stdout: "" });
-    expect(stack.stderr).toContain("mode: off for it, or its removal from the configuration");
+    expect(stack.stderr).toContain(
+      "the stack to have mode: off, or to be removed from the configuration",
+    );
     expect(await writesOf(mark)).toEqual([]);
   });
 
@@ -151,7 +156,7 @@ describeReal("lockstep release", () => {
     const document = checkSchema("release-document", gone.stdout);
     expect(listAt(document, "objects").map((each) => textAt(each, "outcome"))).toEqual(["gone"]);
     const nobody = await run("release", `ServiceAccount/${place.namespace}/default`);
-    expect([nobody.code, nobody.stdout.includes("nothing of it")]).toEqual([0, true]);
+    expect([nobody.code, nobody.stdout.includes("not managed by Lockstep")]).toEqual([0, true]);
     const problems = await Promise.all(
       ["Nothing/x/y", "ConfigMap/sky", "configmap/x/sky", ""].map(async (id) => run("release", id)),
     );
@@ -172,13 +177,13 @@ describeReal("lockstep release", () => {
     ];
     expect([object, stack, strange, wanted].map(({ code }) => code)).toEqual([2, 2, 2, 2]);
     expect(object.stderr).toContain(`did you mean ConfigMap/${namespace}/sky?`);
-    expect(stack.stderr).toContain("there is no stack shpo; did you mean shop?");
-    expect(strange.stdout).toContain("neither in the cluster nor in Git");
+    expect(stack.stderr).toContain("unknown stack shpo; did you mean shop?");
+    expect(strange.stdout).toContain("not found in the cluster or in Git");
     const entries = await auditSince(mark, { user: place.user.name, isWrite: true });
     expect(entries.map(briefEntry)).toEqual([]);
     await admin().delete(targetIn(namespace, SKY));
     const missing = await run("release", idIn(namespace, SKY));
-    expect([missing.code, missing.stderr.includes("is in Git")]).toEqual([2, true]);
+    expect([missing.code, missing.stderr.includes("is still in Git")]).toEqual([2, true]);
   });
 
   test("F15: a dry run says what would be let go, and writes nothing", async () => {
@@ -211,13 +216,13 @@ describeReal("lockstep release", () => {
     const other = { name: "other", source: { url: "repository.git", path: "none" } };
     await place.configure({ stack: other });
     const released = await run("release", "shop");
-    expect([released.code, released.stdout.includes("2 objects let go")]).toEqual([0, true]);
+    expect([released.code, released.stdout.includes("2 objects released")]).toEqual([0, true]);
     expect([marksOf(await live(SKY)), marksOf(await live(WEB))]).toEqual([[], []]);
     await eventually("its parent is gone", async () =>
       (await admin().find(parentIn(place))) === undefined ? true : undefined,
     );
     const again = await run("release", "shop");
-    expect([again.code, again.stderr.includes("there is no stack shop")]).toEqual([2, true]);
+    expect([again.code, again.stderr.includes("unknown stack shop")]).toEqual([2, true]);
 
     await place.configure();
     expect((await run("sync")).code).toBe(0);

@@ -147,7 +147,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
       [],
     ]);
     const answer = await run("consumers", idIn(place.namespace, secret("db", {})));
-    expect(answer.stdout).toContain("which the agent may not read");
+    expect(answer.stdout).toContain("which the agent has no permission to read");
   });
 
   async function stacksOf(): Promise<readonly Json[]> {

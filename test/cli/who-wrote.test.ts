@@ -19,7 +19,7 @@ async function openChanged(): Promise<EmbeddedWorkplace> {
   const place = await openEmbeddedWorkplace();
   await writeFile(join(place.folder, "manifests-example/shop/login.yaml"), LOGIN);
   const agent = startLockstep(["run"], place);
-  await eventually("all is in sync", () => agent.said().includes("All is in sync"));
+  await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
   agent.signal("SIGINT");
   await agent.ended;
   const cluster = startLockstep(["cluster"], place);
@@ -39,7 +39,7 @@ describe("`drift` and `blame`", () => {
     const quiet = await lockstep(["drift"], { folder });
     expect([quiet.code, quiet.stdout]).toEqual([
       0,
-      expect.stringMatching(/^example: the cluster is as Git says at [0-9a-f]{7}\n$/),
+      expect.stringMatching(/^example: the cluster matches Git at [0-9a-f]{7}\n$/),
     ]);
 
     await type(place, "scale", "deployment", "web", "--replicas=5");
@@ -89,15 +89,23 @@ describe("`drift` and `blame`", () => {
     const { folder } = place;
     await type(place, "delete", "configmap", "settings");
     const typed = [
-      { id: "nonsense", code: 2, says: /is no id; expected Kind\[\.group\]\// },
-      { id: "Deployment.apps/shop/nope", code: 2, says: /is neither in Git nor in the cluster/ },
-      { id: "Deployment/shop/web", code: 2, says: /with the group of its kind, as lockstep graph/ },
-      { id: "Gadget.example.org/shop/nope", code: 2, says: /is neither in Git nor in the cluster/ },
-      { id: "ConfigMap/shop/kube-root-ca.crt", code: 2, says: /is in the cluster and no stack's/ },
+      { id: "nonsense", code: 2, says: /invalid object ID; expected Kind\[\.group\]\// },
+      { id: "Deployment.apps/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
+      {
+        id: "Deployment/shop/web",
+        code: 2,
+        says: /with its API group, as shown by lockstep graph/,
+      },
+      { id: "Gadget.example.org/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
+      {
+        id: "ConfigMap/shop/kube-root-ca.crt",
+        code: 2,
+        says: /exists in the cluster but is not managed by any stack/,
+      },
       {
         id: "ConfigMap/settings",
         code: 1,
-        says: /Git has it in the stack example, the cluster does not/,
+        says: /is in Git \(stack example\) but not in the cluster/,
       },
     ];
     const ends = await Promise.all(
@@ -115,14 +123,14 @@ describe("`drift` and `blame`", () => {
   });
 });
 
-const DRIFT = `example: 4 differences from <commit>, 4 open
+const DRIFT = `example: 4 differences from <commit>, 4 unresolved
   drift: ConfigMap/shop/settings: somebody removed data.banner (Git says "Summer sale")
       unknown: who takes a field away leaves no entry
       the next sync takes it back
-  drift: Secret/shop/login: kubectl-patch added data.pin: "(secret)", <age> ago or before
+  drift: Secret/shop/login: kubectl-patch added data.pin: "(secret)", at least <age> ago
       recorded: its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged
       the next sync takes it back
-  drift: Deployment.apps/shop/web: kubectl-annotate added metadata.annotations.owner: "anna", <age> ago or before
+  drift: Deployment.apps/shop/web: kubectl-annotate added metadata.annotations.owner: "anna", at least <age> ago
       recorded: its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged
       the next sync takes it back
   drift: Deployment.apps/shop/web: kubectl changed spec.replicas from 3 to 5
@@ -131,12 +139,12 @@ const DRIFT = `example: 4 differences from <commit>, 4 open
 `;
 
 const BLAME = [
-  /^Deployment\.apps\/shop\/web of example, applied at <commit>\n/,
+  /^Deployment\.apps\/shop\/web in stack example, applied at <commit>\n/,
   /^ {2}lockstep Apply +<age> +metadata\.labels\[lockstep\.dev\/stack\] = "example" {2}\(Lockstep's own mark\)$/m,
   /^ {2}kubectl-annotate Update +<age> +metadata\.annotations\.owner = "anna" {2}\(foreign: Git does not set it\)$/m,
   /^ {2}kubectl Update scale +spec\.replicas = 5 {2}\(foreign: Git sets it; Git says 3\)$/m,
   /^ {2}lockstep Apply +<age> +spec\.template\.spec\.containers\[name=web\]\.image = "registry\.example\/shop-web:1\.4\.0"$/m,
-  /^ {2}kube-controller-manager Update status +<age> +\d+ fields {2}\(by the subresource status, which is never Git's\)$/m,
+  /^ {2}kube-controller-manager Update status +<age> +\d+ fields {2}\(set through the status subresource, which is not managed from Git\)$/m,
 ];
 
 function withoutAges(text: string): string {

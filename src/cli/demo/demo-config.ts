@@ -36,7 +36,7 @@ export function demoConfig({
   };
   // JSON is YAML, and needs no care for what a path may hold.
   const parsed = parseConfig(JSON.stringify(written), "the demo's configuration");
-  invariant(parsed.ok, "the demo's configuration has a problem");
+  invariant(parsed.ok, "the demo's configuration is invalid");
   const { config } = parsed.value;
   const [stack] = config.stacks;
   invariant(stack, "the demo's configuration has no stack");

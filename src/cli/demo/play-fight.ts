@@ -9,11 +9,11 @@ const WRITES = 6;
 const BETWEEN_MS = 400;
 
 const BEFORE = [
-  `Now not a person but another controller, ${MANAGER}. It wants one replica of web where Git says three, and it tries again whenever it is undone:`,
+  `This time another controller, ${MANAGER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
 ];
 
 const AFTER = [
-  "Each write was undone, five times at once. Then it is a fight: reverts go on, more slowly (in this demo after 2 seconds; else after 1, 2, then every 5 minutes), so that two machines that disagree do not wear out the cluster. The object is Contested, and who it was stands in the report:",
+  "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
 ];
 
 /** Act 4: a controller writes the same field again and again; the last write is beyond the budget. */
@@ -31,7 +31,7 @@ export async function playFight(playing: Playing): Promise<undefined> {
       {
         label: "drift",
         tone: "bad",
-        text: `${MANAGER} sets replicas to 1; 3 again after ${tookMs} ms`,
+        text: `${MANAGER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
       },
     ]);
     // oxlint-disable-next-line no-await-in-loop -- see above

@@ -8,12 +8,12 @@ import { writeAndWait } from "./write-and-wait.ts";
 const MANAGER = "kubectl-edit";
 
 const BEFORE = [
-  "At night somebody tries something on the running web, past Git: another image, and one more variable.",
+  "Someone bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
 ];
 
 const EDIT: readonly Line[] = [
   ["image: registry.example/shop-web:hotfix"],
-  ["env:   LOG_LEVEL=debug", { text: "    (Git says nothing about env)", tone: "faint" }],
+  ["env:   LOG_LEVEL=debug", { text: "    (env is not set in Git)", tone: "faint" }],
 ];
 
 const PATCH: JsonObject = {
@@ -44,13 +44,13 @@ export async function playForeignEdit(playing: Playing): Promise<undefined> {
   await feed.until(({ drift }) => drift.some(({ manager }) => manager === MANAGER));
   await tellUntil(playing, before, ({ inSync }) => inSync);
   await narrator.say([
-    `${tookMs} ms after the edit the Deployment was as Git says, also without the variable, which a plain “apply” would have left there. It is not forgotten, though: the agent commits a report, on a branch of its own. Who, what and when are what the cluster itself recorded about the fields:`,
+    `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
   ]);
   const { command, text } = await readReport(playing, MANAGER);
   narrator.command(command);
   narrator.quote(excerptReport(text));
   await narrator.say([
-    "If the change was right, it belongs in the repository: from there it rolls out in order, like any other.",
+    "To keep such a change, commit it to the repository. It then rolls out in dependency order, like any other.",
   ]);
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { type Playing, tellUntil } from "./playing.ts";
 
 const BEFORE = [
-  "The cluster is empty, and the agent starts. In the repository are two small applications; an arrow says “comes after”:",
+  "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
 ];
 
 const ORDER = [
@@ -10,11 +10,11 @@ const ORDER = [
 ];
 
 const WATCH = [
-  "Watch the order. What depends on something is not sent before that one runs; “waits” says for what, and why.",
+  "Watch the order. An object is applied only once its dependencies are running; each “waits” line shows what it waits for, and why.",
 ];
 
 const AFTER = [
-  "The two applications never waited for each other, and nobody had to write down an order of steps.",
+  "The two applications rolled out independently, each in the order of its own dependencies.",
 ];
 
 /** Act 1: the agent meets an empty cluster. */

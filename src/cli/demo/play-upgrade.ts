@@ -4,11 +4,11 @@ import { findAhead } from "./find-ahead.ts";
 import { type Playing, tellUntil } from "./playing.ts";
 import { raiseVersions } from "./raise-versions.ts";
 
-const MESSAGE = "Raise every version";
+const MESSAGE = "Upgrade every component";
 
 const BEFORE = [
-  "Somebody raises all versions in one commit. Were they all sent at once, a new web would meet an old db.",
-  "Watch who goes, and which version the others wait for: the one that the pods really run, not the one that was asked for.",
+  "One commit upgrades every component. If all were applied at once, the new web would run against the old db.",
+  "Watch the order. Each object waits for the version that the pods of its dependency actually run, not just the version in its spec.",
 ];
 
 /** Act 2: everything gets a new version in one commit. */
@@ -33,9 +33,9 @@ export async function playUpgrade(playing: Playing): Promise<string | undefined>
   narrator.show(changedLines(changes));
   await tellUntil(playing, before, ({ inSync, revision }) => inSync && revision === commit);
   stop();
-  if (ahead.size > 0) return `${[...ahead].join(", ")} ran a version above what it depends on`;
+  if (ahead.size > 0) return `${[...ahead].join(", ")} ran a newer version than its dependency`;
   await narrator.say([
-    `What never happened: in ${looks} looks at the running versions nothing ran above what it depends on. Going down, the order is the other way round.`,
+    `In ${looks} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
   ]);
   return undefined;
 }

@@ -22,17 +22,17 @@ interface Act {
 
 const ACTS: readonly Act[] = [
   { title: "Act 1: install", play: playInstall },
-  { title: "Act 2: all versions in one commit", play: playUpgrade },
-  { title: "Act 3: somebody edits the cluster", play: playForeignEdit },
-  { title: "Act 4: somebody does not give up", play: playFight },
+  { title: "Act 2: upgrade everything in one commit", play: playUpgrade },
+  { title: "Act 3: revert a manual edit", play: playForeignEdit },
+  { title: "Act 4: a fight with another controller", play: playFight },
 ];
 
 const OPENING = [
-  "Lockstep keeps a Kubernetes cluster equal to a Git repository. This is a play in four acts, about a minute long. The agent in it is the real one; the cluster is a small one inside of this process, and the repository a copy of the example. Both are gone when it ends.",
+  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has four acts and takes about a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
 ];
 
 const CLOSING = [
-  "That was all. Next, “npm start” runs the same example until you stop it, with a page to look at and commands to try; README.md has the rest.",
+  "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
 ];
 
 /** An act that takes longer does not come to its end any more, in milliseconds. */
@@ -115,15 +115,16 @@ async function playActs(playing: Playing, signal: AbortSignal): Promise<string |
   return undefined;
 }
 
-const STOPPED = "The demo was stopped; nothing is left of it.";
+const STOPPED = "The demo was stopped and its temporary files were removed.";
 
 async function whenLate({ feed, stack }: Playing): Promise<string> {
   await new Promise<void>((resolve) => {
     stack.setup.ports.clock.after(ACT_MS_MAX, resolve);
   });
   const status = feed.current();
-  const state = status === undefined ? "the agent has said nothing" : describeState(status).text;
-  return `it did not come to its end within two minutes; ${state}`;
+  const state =
+    status === undefined ? "the agent has not reported a status" : describeState(status).text;
+  return `timed out after two minutes; ${state}`;
 }
 
 async function whenAborted(signal: AbortSignal): Promise<string> {

@@ -11,7 +11,7 @@ import type { Tone } from "../line.ts";
 
 /** One thing that happened: a word for it, and what. */
 export interface News {
-  readonly label: "runs" | "applied" | "waits" | "drift" | "trouble" | "in sync";
+  readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
   readonly text: string;
   readonly tone: Tone;
 }
@@ -47,7 +47,7 @@ function tellSettled({ before, next, name }: NewsStep): readonly News[] {
       return isSettled(object) && earlier !== undefined && !isSettled(earlier);
     });
     return joined(
-      "runs",
+      "running",
       "good",
       settled.map(({ id, version }) => versioned(name(id), version)),
     );
@@ -99,9 +99,9 @@ function tellTrouble({ before, next, name }: NewsStep): readonly News[] {
     ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
   );
   return stalled.map(({ id, cause }) => ({
-    label: "trouble",
+    label: "stalled",
     tone: "bad",
-    text: `${name(id)} makes no progress${cause === undefined ? "" : `: ${cause.reason}`}`,
+    text: `${name(id)} is not progressing${cause === undefined ? "" : `: ${cause.reason}`}`,
   }));
 }
 

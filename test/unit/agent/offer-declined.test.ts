@@ -66,6 +66,6 @@ describe("what a person declined", () => {
     const lines = text.split("\n").filter((line) => line.startsWith("  declined: "));
     expect(lines).toHaveLength(11);
     expect(lines[0]).toMatch(/data\.k0 \(gone by kubectl-edit\) .* or the value is another one$/);
-    expect(lines[10]).toBe("  declined: and 2 more (--output json has all)");
+    expect(lines[10]).toBe("  declined: and 2 more (use --output json to see all)");
   });
 });

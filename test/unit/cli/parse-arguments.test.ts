@@ -98,7 +98,7 @@ describe("a right command line", () => {
 
 describe("a wrong command line", () => {
   test.each([
-    { typed: [], problem: `arguments: there is no command; expected one of ${COMMANDS}` },
+    { typed: [], problem: `arguments: no command given; expected one of ${COMMANDS}` },
     { typed: ["synk"], problem: 'arguments: unknown command "synk"; did you mean "sync"?' },
     {
       typed: ["webhook"],
@@ -106,11 +106,11 @@ describe("a wrong command line", () => {
     },
     {
       typed: ["blame"],
-      problem: "arguments: blame needs to be told which id; expected blame <id>",
+      problem: "arguments: blame is missing the argument <id>; expected blame <id>",
     },
     {
       typed: ["suspend"],
-      problem: "arguments: suspend needs to be told which stack; expected suspend <stack>",
+      problem: "arguments: suspend is missing the argument <stack>; expected suspend <stack>",
     },
     { typed: ["help", "plam"], problem: 'arguments: unknown command "plam"; did you mean "plan"?' },
     {
@@ -124,31 +124,32 @@ describe("a wrong command line", () => {
     {
       typed: ["--stack", "run", "plan", "--force"],
       problem:
-        'arguments: unknown option "--force"; expected an option that "lockstep plan --help" lists',
+        'arguments: unknown option "--force"; expected an option listed by "lockstep plan --help"',
     },
     {
       typed: ["status", "--timeout", "5m"],
       problem:
-        'arguments: unknown option "--timeout"; expected an option that "lockstep status --help" lists',
+        'arguments: unknown option "--timeout"; expected an option listed by "lockstep status --help"',
     },
     {
       typed: ["run", "--fast"],
       problem:
-        'arguments: unknown option "--fast"; expected an option that "lockstep run --help" lists',
+        'arguments: unknown option "--fast"; expected an option listed by "lockstep run --help"',
     },
     {
       typed: ["cluster", "web"],
       problem:
-        'arguments: cluster takes no argument; expected what "lockstep cluster --help" lists',
+        'arguments: cluster takes no arguments; expected the arguments listed by "lockstep cluster --help"',
     },
     {
       typed: ["sync", "shop"],
-      problem: 'arguments: sync takes no argument; expected what "lockstep sync --help" lists',
+      problem:
+        'arguments: sync takes no arguments; expected the arguments listed by "lockstep sync --help"',
     },
     {
       typed: ["validate", "a", "b"],
       problem:
-        'arguments: validate takes one argument; expected what "lockstep validate --help" lists',
+        'arguments: validate takes one argument; expected the arguments listed by "lockstep validate --help"',
     },
     {
       typed: ["sync", "--config"],
@@ -162,20 +163,20 @@ describe("a wrong command line", () => {
     {
       typed: ["sync", "--output", "yaml", "--timeout", "10 m"],
       problem:
-        '--output: "yaml" is no output of sync; expected one of text, json | --timeout: "10 m" is no time to wait; expected a time above zero and up to 24 days, such as 30s, 10m or 1h30m',
+        '--output: invalid output format "yaml" for sync; expected one of text, json | --timeout: invalid duration "10 m"; expected a positive duration of up to 24 days, such as 30s, 10m or 1h30m',
     },
     {
       typed: ["sync", "--timeout", "0s"],
       problem:
-        '--timeout: "0s" is no time to wait; expected a time above zero and up to 24 days, such as 30s, 10m or 1h30m',
+        '--timeout: invalid duration "0s"; expected a positive duration of up to 24 days, such as 30s, 10m or 1h30m',
     },
     {
       typed: ["plan", "--output", "mermaid"],
-      problem: '--output: "mermaid" is no output of plan; expected one of text, json',
+      problem: '--output: invalid output format "mermaid" for plan; expected one of text, json',
     },
     {
       typed: ["plan", "--ref", "topic", "--path", "."],
-      problem: "--ref: stands beside --path; expected one of them: a folder is no commit",
+      problem: "--ref: cannot be combined with --path; expected only one of the two options",
     },
   ])("lockstep $typed → $problem", ({ typed, problem }) => {
     expect(brief(parseArguments(typed, "0.1.0"))).toBe(problem);
@@ -195,52 +196,52 @@ describe("the help", () => {
 
 const HELP = `Usage: lockstep [options] [command]
 
-Keeps a Kubernetes cluster equal to a Git repository, in the order of its dependencies.
+Syncs a Kubernetes cluster with a Git repository, in dependency order.
 
 Options:
   --version                  print the version
-  --config <file>            the configuration (default: "agent.config.yaml")
-  --output <format>          what stdout holds: text or json (graph also: mermaid) (default: "text")
-  --stack <name>             only this stack of the configuration
+  --config <file>            path to the configuration file (default: "agent.config.yaml")
+  --output <format>          output format: text, json, or mermaid for graph (default: "text")
+  --stack <name>             limit the command to this stack
   --help                     print this help
 
 Commands:
   run                        run the agent until it is stopped
-  sync [options]             sync once and wait until every object is ready, or cannot become so
+  sync [options]             sync once and wait until every object is ready or cannot progress
   plan [options]             show what a sync would do, without writing anything
-  graph                      show what waits for what, by tier: as text, Mermaid or JSON
+  graph                      show the dependency graph by tier, as text, Mermaid or JSON
   status                     show the state of each stack
   drift                      explain each difference between the cluster and Git, without writing
                              anything
-  blame <id>                 show who owns which field of an object since when, and by which right
+  blame <id>                 show which field manager owns each field of an object, since when, and
+                             whether it is allowed
   consumers <id>             show which workloads use a Secret or ConfigMap, and whether they
-                             restart with it
-  adopt [options] [ids...]   write what others changed in the cluster into the files of a working
-                             tree
+                             restart when it changes
+  adopt [options] [ids...]   copy drift from the cluster into the manifests of a Git working tree
   validate [path]            check the configuration and the manifests; needs no cluster
-  suspend [options] <stack>  hold a stack still: it is looked at, and nothing of it is written
-  resume <stack>             let a suspended stack go on
-  release [options] <id>     let an object or a stack go: it stays, and is not Lockstep's any more
-  disown [options] <id>      take from a Secret or ConfigMap the owners that Wave gave it
+  suspend [options] <stack>  suspend a stack: keep watching it, but apply no changes
+  resume <stack>             resume a suspended stack
+  release [options] <id>     stop managing an object or a stack, without deleting it
+  disown [options] <id>      remove the owner references that Wave added to a Secret or ConfigMap
   cluster                    run only the embedded cluster, for kubectl, until it is stopped
-  demo [options]             play an upgrade, a foreign edit and a fight on an embedded cluster, and
-                             end
-  help [command]             print the help of a command
+  demo [options]             demonstrate an upgrade, drift and a fight over a field on an embedded
+                             cluster
+  help [command]             print help for a command
 `;
 
 const SYNC_HELP = `Usage: lockstep sync [options]
 
-sync once and wait until every object is ready, or cannot become so
+sync once and wait until every object is ready or cannot progress
 
 Options:
-  --one-pass                make exactly one pass and do not wait
-  --timeout <duration>      how long to wait at most (default: "1h")
-  --confirm-prune <commit>  let that commit delete what the brake of pruning holds up
+  --one-pass                run one reconciliation pass and do not wait
+  --timeout <duration>      maximum time to wait (default: "1h")
+  --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
   --help                    print this help
 
 Global Options:
   --version                 print the version
-  --config <file>           the configuration (default: "agent.config.yaml")
-  --output <format>         what stdout holds: text or json (graph also: mermaid) (default: "text")
-  --stack <name>            only this stack of the configuration
+  --config <file>           path to the configuration file (default: "agent.config.yaml")
+  --output <format>         output format: text, json, or mermaid for graph (default: "text")
+  --stack <name>            limit the command to this stack
 `;

@@ -80,9 +80,9 @@ test("an upgrade, told step by step", () => {
   ];
   const told = steps.map((step, index) => lines(steps[index - 1], step));
   expect(told).toEqual([
-    ["shop: takes commit 1a2b3c4", "shop: in sync at 1a2b3c4 (2 objects)"],
+    ["shop: syncing commit 1a2b3c4", "shop: in sync at 1a2b3c4 (2 objects)"],
     [
-      "shop: takes commit 5d6e7f8 after 1a2b3c4",
+      "shop: syncing commit 5d6e7f8 (previously 1a2b3c4)",
       "shop: StatefulSet/shop/db is applied",
       "shop: Deployment/shop/api waits for StatefulSet/shop/db: it runs 1.0.0, 2.0.0 wanted (VersionBehind)",
     ],
@@ -90,7 +90,7 @@ test("an upgrade, told step by step", () => {
     [
       "shop: StatefulSet/shop/db is ready (2.0.0)",
       "shop: tier 0 is ready",
-      "shop: tier 1 is released",
+      "shop: tier 1 is no longer held",
       "shop: Deployment/shop/api is applied",
     ],
     [
@@ -111,7 +111,7 @@ describe("at the start", () => {
     expect(
       lines(undefined, stackStatus({ objects: [objectStatus(DB), rolling, stalled] })),
     ).toEqual([
-      "shop: takes commit 1a2b3c4",
+      "shop: syncing commit 1a2b3c4",
       "shop: Deployment/shop/web is rolling out",
       "shop: Deployment/shop/api is stalled, pod api-1: CrashLoopBackOff: back-off 5m",
     ]);
@@ -127,7 +127,7 @@ describe("at the start", () => {
       driftStatus(DB, { path: "/spec/paused" }),
     ];
     expect(lines(undefined, stackStatus({ inSync: false, objects, drift }))).toEqual([
-      "shop: takes commit 1a2b3c4",
+      "shop: syncing commit 1a2b3c4",
       "shop: drift: ConfigMap/shop/a: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: the revert failed",
       "shop: drift: Deployment/shop/api: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted",
     ]);
@@ -136,7 +136,7 @@ describe("at the start", () => {
   test("what this very pass applied is told as that", () => {
     const applied = api({ action: "apply", phase: "ApplyingChanges" });
     expect(lines(undefined, stackStatus({ objects: [objectStatus(DB), applied] }))).toEqual([
-      "shop: takes commit 1a2b3c4",
+      "shop: syncing commit 1a2b3c4",
       "shop: Deployment/shop/api is applied",
     ]);
   });
@@ -192,7 +192,7 @@ describe("one change, one line", () => {
       from: stackStatus({ inSync: false, problems: [problem] }),
       to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
       told: [
-        "refused: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or free a part of it; it is tried again",
+        "error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or free a part of it; it is tried again",
       ],
     },
     {
@@ -205,7 +205,7 @@ describe("one change, one line", () => {
       title: "a tip that is not applied",
       from: calm,
       to: { ...calm, inSync: false, tip: NEXT, problems: [problem] },
-      told: ["problem: a.yaml:1:1: is broken"],
+      told: ["invalid: a.yaml:1:1: is broken"],
     },
     {
       title: "another reason to wait",
@@ -234,7 +234,7 @@ describe("one change, one line", () => {
         revision: NEXT,
         objects: [objectStatus(DB, { action, phase: "ApplyingChanges" })],
       }),
-      told: ["takes commit 5d6e7f8 after 1a2b3c4"],
+      told: ["syncing commit 5d6e7f8 (previously 1a2b3c4)"],
     })),
     {
       title: "the same step, done by the next pass",

@@ -13,10 +13,10 @@ test.each([
       objects: [objectStatus(WEB, { action: "apply", mode: "observe", modeFrom: "stack" })],
     }),
     lines: [
-      "shop: what a sync of 1a2b3c4 would do under enforce; mode: observe writes none of it",
+      "shop: what a sync of 1a2b3c4 would do in enforce mode; mode: observe applies none of it",
       "  tier 0",
       "    would change Deployment/shop/web: observed, not written",
-      "  1 to change and only observed; nothing was written",
+      "  1 to change (observed only); nothing was written",
     ],
   },
   {
@@ -27,11 +27,11 @@ test.each([
       drift: [driftStatus(WEB, { class: "missing", path: "", live: null, action: "observed" })],
     }),
     lines: [
-      "shop: what a sync of 1a2b3c4 would do under enforce; mode: observe writes none of it",
+      "shop: what a sync of 1a2b3c4 would do in enforce mode; mode: observe applies none of it",
       "  tier 0",
       "    would create Deployment/shop/web: observed, not written",
       "  drift: Deployment/shop/web: kubectl-edit deleted it, 2m ago: left as it is",
-      "  1 to create and only observed; nothing was written",
+      "  1 to create (observed only); nothing was written",
     ],
   },
   {

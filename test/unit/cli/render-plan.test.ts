@@ -68,8 +68,8 @@ test("all that a sync would do: take-overs first, then by tier, then the counts"
   });
   expect(text(stack)).toBe(
     `shop: what a sync of 1a2b3c4 would do
-  refused: ConfigMap/shop/new: unknown field (invalid); correct the manifest
-  owned by others so far
+  error: ConfigMap/shop/new: unknown field (invalid); correct the manifest
+  currently owned by other field managers
     would take over ConfigMap/shop/mine from kubectl, helm
     would hold Secret/shop/key, then take it over from flux
       waits for Elasticsearch/elastic/main: it is not ready (NotReady, for 3m)
@@ -131,8 +131,8 @@ test.each([
       problems: [{ where: "a.yaml:1:1", what: "is broken", expected: "" }],
     }),
     lines: [
-      "shop: 5d6e7f8 would not be applied, it has 1 problem; this is the plan of 1a2b3c4",
-      "  problem: a.yaml:1:1: is broken",
+      "shop: 5d6e7f8 would not be applied, it has 1 validation error; showing the plan for 1a2b3c4",
+      "  invalid: a.yaml:1:1: is broken",
       "  nothing to do; nothing was written",
     ],
   },
@@ -162,8 +162,8 @@ test.each([
       problems: [{ where: "a.yaml:1:1", what: "is broken", expected: "" }],
     }),
     lines: [
-      "shop: 5d6e7f8 would not be applied, it has 1 problem",
-      "  problem: a.yaml:1:1: is broken",
+      "shop: 5d6e7f8 would not be applied, it has 1 validation error",
+      "  invalid: a.yaml:1:1: is broken",
       "  nothing to do; nothing was written",
     ],
   },
@@ -175,8 +175,8 @@ test.each([
       refusals: [{ id: "", code: "unreachable", message: "no answer" }],
     }),
     lines: [
-      "shop: there is no plan, because nothing could be looked at",
-      "  refused: no answer (unreachable); check the address and the network; it is tried again",
+      "shop: no plan, because the cluster or the repository could not be read",
+      "  error: no answer (unreachable); check the address and the network; it is tried again",
       "  no plan; nothing was written",
     ],
   },
@@ -189,7 +189,7 @@ test.each([
     }),
     lines: [
       "shop: what a sync of 1a2b3c4 would do",
-      "  refused: no answer (unreachable); check the address and the network; it is tried again",
+      "  error: no answer (unreachable); check the address and the network; it is tried again",
       "  1 unchanged; nothing was written",
     ],
   },
@@ -216,9 +216,9 @@ test.each([
       "      mode observe (by its annotation): it is only reported, nothing of it is written",
       "    would skip ConfigMap/shop/a",
       "      Skipped: nothing of it is written",
-      "    would answer ConfigMap/shop/b",
+      "    would acknowledge ConfigMap/shop/b",
       "      RevertRequested: nothing differs",
-      "  1 to change and only observed, 1 to answer, 1 skipped; nothing was written",
+      "  1 to change (observed only), 1 to acknowledge, 1 skipped; nothing was written",
     ],
   },
   {

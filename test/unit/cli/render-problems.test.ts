@@ -53,7 +53,7 @@ describe("a refusal in one sentence with what to do", () => {
     ["", "brand-new", "something", "something (brand-new)"],
     ["", "toString", "an inherited name is no code", "an inherited name is no code (toString)"],
   ] as const)("%j %s %j", (...[id, code, message, sentence]) => {
-    expect(renderRefusal({ id, code, message }, PLAIN)).toBe(`refused: ${sentence}\n`);
+    expect(renderRefusal({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
   });
 });
 

@@ -16,27 +16,27 @@ const NO: ReleasedObject = { id: "Secret/shop/b", outcome: "refused", message: "
 test.each([
   {
     document: { stack: "shop", dryRun: false, objects: [WEB, NONE, NO] },
-    text: `let go Deployment.apps/shop/web
+    text: `released Deployment.apps/shop/web
 nothing to do ConfigMap/shop/a: it is not there
-refused Secret/shop/b: forbidden
-shop: 1 object let go; values stay as they are
+failed Secret/shop/b: forbidden
+shop: 1 object released; field values are unchanged
 `,
   },
   {
     document: { stack: "", dryRun: true, objects: [WEB] },
-    text: `would be let go Deployment.apps/shop/web
-1 object would be let go; nothing was written
+    text: `would be released Deployment.apps/shop/web
+1 object would be released; nothing was written
 `,
   },
   {
     document: { stack: "", dryRun: false, objects: [NONE] },
     text: `nothing to do ConfigMap/shop/a: it is not there
-nothing let go
+nothing released
 `,
   },
   {
     document: { stack: "shop", dryRun: false, objects: [] },
-    text: "shop: nothing in the cluster is of it\n",
+    text: "shop: no managed objects in the cluster\n",
   },
 ])("$text", ({ document, text }) => {
   expect(renderRelease(document, PLAIN)).toBe(text);

@@ -100,10 +100,10 @@ test("what was refused is said once, at the top; beside the object stands only i
     refusals: [{ id: WEB, code: "invalid", message }],
   });
   expect(text(stack)).toBe(`shop: stalled at 1a2b3c4, Deployment/shop/web makes no progress
-  refused: Deployment.apps/shop/web: spec.replicas: Invalid value: -1 (invalid); correct the manifest
+  error: Deployment.apps/shop/web: spec.replicas: Invalid value: -1 (invalid); correct the manifest
   tier 0
     Deployment/shop/web  Stalled
-      refused (invalid)
+      failed (invalid)
     Service/shop/web     Ready
 `);
 });
@@ -151,22 +151,22 @@ test("everything about a stack, the worst first", () => {
   });
   expect(text(stack, stackStatus({ name: "logs" }))).toBe(
     `shop: stalled at 1a2b3c4, Deployment/shop/web makes no progress
-  refused: Deployment.apps/shop/web: may not patch (forbidden); give the account this permission
-  problem: a.yaml:1:1: waits for itself; expected no cycle
+  error: Deployment.apps/shop/web: may not patch (forbidden); give the account this permission
+  invalid: a.yaml:1:1: waits for itself; expected no cycle
   cycle: A/x → B/y → A/x
   tier 0
     Namespace/elastic           Ready
   tier 1
-    Elasticsearch/elastic/main  ApplyingChanges  runs 8.19.2 and 9.1.0, Git says 9.1.0
+    Elasticsearch/elastic/main  Rolling out  runs 8.19.2 and 9.1.0, Git says 9.1.0
   tier 2
-    Kibana/elastic/main         DelayingChanges  runs 8.19.2, Git says 9.1.0
+    Kibana/elastic/main         Held         runs 8.19.2, Git says 9.1.0
       waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 3m)
       waits for Deployment/shop/web: it makes no progress (Stalled, for 10s)
       Drifted for 1m: spec.count is taken
-    Deployment/shop/web         Stalled          Git says 2.0.0
+    Deployment/shop/web         Stalled      Git says 2.0.0
       pod web-1: ImagePullBackOff: no such image
   tier 3
-    Job/shop/init               Done             1.0.0
+    Job/shop/init               Done         1.0.0
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted
   orphan: ConfigMap/shop/old: no longer in Git, stays: pruning is off
   orphan: ConfigMap/shop/older: no longer in Git, deleted
@@ -185,7 +185,7 @@ test("ten differences are told, the rest is counted", () => {
   expect(told.slice(-4)).toEqual([
     "  drift: Deployment/shop/web: kubectl-edit changed data.k8 from 3 to 5, 2m ago: reverted",
     "  drift: Deployment/shop/web: kubectl-edit changed data.k9 from 3 to 5, 2m ago: reverted",
-    "  drift: and 2 more (--output json has all)",
+    "  drift: and 2 more (use --output json to see all)",
     "",
   ]);
   expect(text(stackStatus({ drift: drift.slice(0, 10) }))).not.toContain("more");
@@ -207,7 +207,7 @@ test("beyond 20 objects at rest, each tier only counts them", () => {
     Widget/shop/w        Ready
       HealthUnknown
   tier 1: 1 ready
-    Deployment/shop/web  ApplyingChanges
+    Deployment/shop/web  Rolling out
 `,
   );
 });

@@ -20,7 +20,7 @@ test("a take-over that restarts nothing, one that does, and a change of what is 
   });
   const lines = [
     "shop: what a sync of 1a2b3c4 would do",
-    "  owned by others so far",
+    "  currently owned by other field managers",
     "    would take over Deployment/shop/web from kubectl; no pod restarts",
     "    would take over StatefulSet/shop/db from flux; its pods would be replaced",
     "  tier 0",

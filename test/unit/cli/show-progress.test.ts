@@ -86,7 +86,7 @@ test("a watcher says in a pipe once who holds the stack, and nothing of what tha
   expect([line.includes("\u001B"), more]).toEqual([false, []]);
   progress.show(calm);
   expect(progress.written()).toEqual([
-    "shop: takes commit 1a2b3c4",
+    "shop: syncing commit 1a2b3c4",
     "shop: in sync at 1a2b3c4 (1 object)",
   ]);
 });

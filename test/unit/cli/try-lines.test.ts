@@ -18,13 +18,13 @@ function text(surroundings: Surroundings): readonly string[] {
 test("three commands to copy, each below what it does", () => {
   expect(text(USUAL)).toEqual([
     "",
-    "All is in sync; the page is http://127.0.0.1:8080. Three things to try in another terminal:",
+    "Everything is in sync; status page at http://127.0.0.1:8080. Try these in another terminal:",
     "",
-    "  Edit the cluster past Git. It is undone at once, and reported:",
+    "  Edit the cluster directly. Lockstep reverts the change and reports it:",
     "    kubectl --kubeconfig .lockstep/kubeconfig -n shop set image deployment/web web=web:9.9.9",
     "  Read the report:",
     "    git -C .lockstep/repository show lockstep/demo/example:drift-reports/demo/example.md",
-    "  Take the last commit back: the versions go down, web first. Run it again: up, db first:",
+    "  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:",
     "    git -C .lockstep/repository revert --no-edit HEAD",
     "",
   ]);

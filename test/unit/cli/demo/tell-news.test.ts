@@ -66,8 +66,8 @@ test("an upgrade: causes before effects, and each wait once", () => {
       "waits: Deployment/shop/api for Deployment/shop/db: it runs 1.0.0, 2.0.0 wanted",
     ],
     [],
-    ["runs: Deployment/shop/db 2.0.0", "applied: Deployment/shop/api 1.0.0 → 2.0.0"],
-    ["runs: Deployment/shop/api 2.0.0", "in sync: at 5d6e7f8, 2 objects"],
+    ["running: Deployment/shop/db 2.0.0", "applied: Deployment/shop/api 1.0.0 → 2.0.0"],
+    ["running: Deployment/shop/api 2.0.0", "in sync: at 5d6e7f8, 2 objects"],
   ]);
 });
 
@@ -98,6 +98,6 @@ test("drift, told once, and a stall", () => {
     objects: [api({ phase: "Stalled", appliedRevision: NEXT, cause })],
   });
   expect(brief(last, stalled)).toEqual([
-    "trouble: Deployment/shop/api makes no progress: ImagePullBackOff",
+    "stalled: Deployment/shop/api is not progressing: ImagePullBackOff",
   ]);
 });
