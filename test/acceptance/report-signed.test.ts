@@ -50,7 +50,7 @@ describeReal("A drift report that is signed", () => {
         {
           id: "",
           code: "no-signature",
-          message: `the drift report is queued: the signing key ${key.path} is no private key in the form of OpenSSH or PKCS#8: make one with ssh-keygen -t ed25519 -N ""`,
+          message: `the drift report is queued: the signing key ${key.path} is not an OpenSSH or PKCS#8 private key: create a key with ssh-keygen -t ed25519 -N ""`,
         },
       ]);
 

@@ -116,7 +116,7 @@ describe("before the first start", () => {
       const { code, stdout, stderr } = await lockstep([command], { folder });
       expect(code).toBe(3);
       expect(stdout + stderr).toContain(
-        `there is no repository at ${repository} yet: npm start makes it from manifests-example`,
+        `there is no repository at ${repository} yet: npm start creates it from manifests-example`,
       );
       await expect(access(repository)).rejects.toThrow("ENOENT");
     },

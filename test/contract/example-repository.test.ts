@@ -140,7 +140,7 @@ test.each([
 });
 
 test.each([
-  { there: "manifests-example", says: "yet: npm start makes it from manifests-example" },
+  { there: "manifests-example", says: "yet: npm start creates it from manifests-example" },
   { there: "other", says: "does not exist" },
 ])("without the repository, beside $there: $says", async ({ there, says }) => {
   const folder = await makeFolder();

@@ -39,7 +39,7 @@ const RULES = [
   [
     "GitLab's rule for committers",
     'GitLab: Committer email lockstep@demo is not verified. Use "git config" to change it.',
-    "name a committer that it takes in reports.author",
+    "set reports.author to a committer that the server accepts",
   ],
   [
     "Gitea's protected branch",
@@ -63,7 +63,7 @@ test.each(RULES)("%s: which branch, what the server said, and what to do", async
   const said = await refusalOf(world.openLedger(url).commit(change("1")));
   const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
   expect(said).toBe(
-    `push-refused: ${url}: the server refuses a push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
+    `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
   );
   expect((await git(folder, ["for-each-ref", "--format=%(refname)"])).trim()).toBe(
     "refs/heads/main",
@@ -97,6 +97,6 @@ test("a server that takes no forced push takes each report, and refuses a pull r
   const expected = "commit" in rebuilt ? rebuilt.commit : "";
   const next = { ...first, files: new Map([["a.yaml", "a: 3\n"]]), expected };
   expect(await refusalOf(offer.rebuild(next))).toMatch(
-    /^push-refused: .* refuses a push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to push to that branch by force, a pull request's is made anew$/,
+    /^push-refused: .* refuses a push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to force-push to that branch, because the pull request branch is rewritten$/,
   );
 });

@@ -113,13 +113,13 @@ describe.each([
       what: "a missing branch",
       branches: ["main", "dev/x"],
       code: "no-such-branch",
-      message: /no branch prod; there are dev\/x, main/,
+      message: /branch prod not found; existing branches: dev\/x, main/,
     },
     {
       what: "an empty repository",
       branches: [],
       code: "no-such-branch",
-      message: /is empty, push a commit to branch prod/,
+      message: /is empty; push a commit to branch prod/,
     },
   ])("$what: $code", async ({ branches, code, message }) => {
     const { folder, url } = await world.makeRepository();

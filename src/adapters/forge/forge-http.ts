@@ -207,7 +207,9 @@ export class ForgeHttp {
   #translate(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     const refusal =
-      error instanceof SourceError ? error : translateNetworkError(error, this.#access.api);
+      error instanceof SourceError
+        ? error
+        : translateNetworkError(error, this.#access.api, this.#access.httpsProxy);
     if (refusal === undefined) return error;
     const { code, message } = refusal;
     const known = code === "timed-out" || code === "unauthorized" ? code : "unreachable";

@@ -6,11 +6,12 @@ const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
   },
   {
     words: /(?:committer|author)\b.{0,60}\be-?mail|e-?mail\b.{0,60}\b(?:committer|author)/i,
-    advice: "name a committer that it takes in reports.author",
+    advice: "set reports.author to a committer that the server accepts",
   },
   {
     words: /non-fast-forward|force[- ]push/i,
-    advice: "allow the account to push to that branch by force, a pull request's is made anew",
+    advice:
+      "allow the account to force-push to that branch, because the pull request branch is rewritten",
   },
 ];
 

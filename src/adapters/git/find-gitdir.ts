@@ -13,7 +13,7 @@ export async function findGitdir(folder: string): Promise<string> {
   if (!(await isFolder(folder))) {
     throw new SourceError(
       "not-found",
-      `the folder ${folder} does not exist: check source.url, paths are relative to the configuration file`,
+      `the folder ${folder} does not exist: check source.url (paths are relative to the configuration file)`,
     );
   }
   const gitdir = await commonFolder(await dotGit(folder));
@@ -22,7 +22,7 @@ export async function findGitdir(folder: string): Promise<string> {
   if (!isRepository) {
     throw new SourceError(
       "not-found",
-      `the folder ${folder} is not a Git repository: check source.url, or make it one with git init`,
+      `the folder ${folder} is not a Git repository: check source.url, or run git init there`,
     );
   }
   await checkFormat(gitdir, folder);
@@ -47,19 +47,19 @@ async function checkFormat(gitdir: string, folder: string): Promise<void> {
   if (/^\s*objectformat\s*=\s*sha256\s*$/im.test(config)) {
     throw new SourceError(
       "unsupported",
-      `${folder}: SHA-256 repositories are not read, use a SHA-1 repository`,
+      `${folder}: SHA-256 repositories are not supported; use a SHA-1 repository`,
     );
   }
   if (/^\s*refstorage\s*=\s*reftable\s*$/im.test(config)) {
     throw new SourceError(
       "unsupported",
-      `${folder}: reftable repositories are not read, run git refs migrate --ref-format=files`,
+      `${folder}: reftable repositories are not supported; run git refs migrate --ref-format=files`,
     );
   }
   if ((await readTextFile(join(gitdir, "objects/info/alternates"))).trim() !== "") {
     throw new SourceError(
       "unsupported",
-      `${folder}: borrows objects from another repository, run git repack -a -d and remove objects/info/alternates`,
+      `${folder}: Git alternates are not supported; run git repack -a -d and remove objects/info/alternates`,
     );
   }
 }

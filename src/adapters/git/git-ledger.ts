@@ -37,7 +37,7 @@ export class GitLedger implements LedgerPort {
     return await retryLedgerCommit(
       this.#clock,
       async () => await this.#clone.reading(async () => await this.#try(change)),
-      `${this.#where}: others pushed first, again and again`,
+      `${this.#where}: push failed because the branch kept moving`,
     );
   }
 

@@ -41,7 +41,7 @@ export class LocalLedger implements LedgerPort {
     return await retryLedgerCommit(
       clock,
       async () => await this.#using(async (store) => await this.#try(store, change)),
-      `${folder}: ${this.#ref} is locked or moved by others; if no git runs there, remove ${this.#ref}.lock`,
+      `${folder}: ${this.#ref} is locked or keeps moving; if no git process is running there, remove ${this.#ref}.lock`,
     );
   }
 
@@ -59,7 +59,7 @@ export class LocalLedger implements LedgerPort {
     if (await isCheckedOut(store.gitdir, this.#ref)) {
       throw new SourceError(
         "push-refused",
-        `${folder}: branch ${branch} is checked out there, a commit would change the work tree behind its back; check out another one`,
+        `${folder}: branch ${branch} is checked out, so Lockstep cannot commit to it; check out another branch`,
       );
     }
     const outcome = await updateRef({
@@ -80,7 +80,7 @@ export class LocalLedger implements LedgerPort {
       if (error instanceof DamagedStoreError) {
         throw new SourceError(
           "not-found",
-          `${folder}: ${error.message}; git fsck tells more`,
+          `${folder}: ${error.message}; run git fsck for details`,
           error,
         );
       }

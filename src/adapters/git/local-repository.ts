@@ -119,7 +119,7 @@ export class LocalRepository implements SourcePort {
     if (madeFrom !== undefined && (await isUnmade({ repository: folder, manifests: madeFrom }))) {
       throw new SourceError(
         "not-found",
-        `there is no repository at ${folder} yet: npm start makes it from ${basename(madeFrom)}`,
+        `there is no repository at ${folder} yet: npm start creates it from ${basename(madeFrom)}`,
       );
     }
     const gitdir = await findGitdir(folder);
@@ -166,7 +166,7 @@ export class LocalRepository implements SourcePort {
     }
     return new SourceError(
       "not-found",
-      `${folder}: ${damage.message}; git fsck tells more`,
+      `${folder}: ${damage.message}; run git fsck for details`,
       damage,
     );
   }

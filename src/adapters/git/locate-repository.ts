@@ -32,31 +32,31 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
     default:
       throw new SourceError(
         "unsupported",
-        `${shown}: ${scheme}:// is not read, write an https:// URL or the path of a folder`,
+        `${shown}: ${scheme}:// is not supported; use an HTTPS or SSH URL, or a local path`,
       );
   }
 }
 
 function checkedUrl(written: string, shown: string): string {
-  if (!URL.canParse(written)) throw new SourceError("unsupported", `${shown}: not a URL`);
+  if (!URL.canParse(written)) throw new SourceError("unsupported", `${shown}: invalid URL`);
   const url = new URL(written);
   // A password with a slash in it makes a URL without a user: any @ is taken for credentials (in a path it is %40).
   if (written.includes("@")) {
     throw new SourceError(
       "unsupported",
-      `${shown}: credentials do not belong in the URL, write username and tokenFile instead`,
+      `${shown}: credentials are not allowed in the URL; use source.username and source.tokenFile`,
     );
   }
   if (url.protocol === "http:" && !isLoopback(url.hostname)) {
     throw new SourceError(
       "unsupported",
-      `${shown}: plain http is read on loopback only, write https://`,
+      `${shown}: plain HTTP is only allowed on loopback; use https://`,
     );
   }
   if (url.search !== "" || url.hash !== "") {
     throw new SourceError(
       "unsupported",
-      `${shown}: a repository's URL has no query and no fragment`,
+      `${shown}: a repository URL cannot have a query or fragment`,
     );
   }
   return url.href.replace(/\/+$/, "");

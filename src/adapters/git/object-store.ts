@@ -76,5 +76,5 @@ function readError(error: unknown, gitdir: string): Error {
     const isDenied = error.code === "EACCES" || error.code === "EPERM";
     return isDenied ? new SourceError("forbidden", `${gitdir} cannot be read`, error) : error;
   }
-  return new DamagedStoreError(`an object in ${gitdir} does not check out`, { cause: error });
+  return new DamagedStoreError(`an object in ${gitdir} is corrupt`, { cause: error });
 }

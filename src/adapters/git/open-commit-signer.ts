@@ -7,15 +7,15 @@ import type { SignCommit } from "./write-commit.ts";
 
 const KEY_BYTES_MAX = 64 * 1024;
 
-const MAKE_ONE = `make one with ssh-keygen -t ed25519 -N ""`;
+const MAKE_ONE = `create a key with ssh-keygen -t ed25519 -N ""`;
 
 /** What the system says of a file that it does not hand out. */
 const REASONS: ReadonlyMap<unknown, string> = new Map([
-  ["ENOENT", "is not there: correct reports.signingKeyFile, or put the key there"],
-  ["ENOTDIR", "is not there: correct reports.signingKeyFile, or put the key there"],
-  ["EACCES", "may not be read by this process: change its owner or its mode"],
-  ["EPERM", "may not be read by this process: change its owner or its mode"],
-  ["EISDIR", "is a folder: name the file in it"],
+  ["ENOENT", "does not exist: check reports.signingKeyFile"],
+  ["ENOTDIR", "does not exist: check reports.signingKeyFile"],
+  ["EACCES", "is not readable: check its owner and permissions"],
+  ["EPERM", "is not readable: check its owner and permissions"],
+  ["EISDIR", "is a folder: set reports.signingKeyFile to the key file"],
 ]);
 
 /**
@@ -25,7 +25,7 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
     const signature = signWithSsh(text, await readKey(path));
-    if (signature === undefined) throw refuse(path, `is of a type that does not sign: ${MAKE_ONE}`);
+    if (signature === undefined) throw refuse(path, `has an unsupported type: ${MAKE_ONE}`);
     return signature;
   };
 }
@@ -38,16 +38,16 @@ async function readKey(path: string): Promise<KeyObject> {
     case "passphrase":
       throw refuse(
         path,
-        `has a passphrase, and nobody is there to type it: take it off with ssh-keygen -p -N "", or name another key`,
+        `has a passphrase: remove it with ssh-keygen -p -N "", or use another key`,
       );
     case "public":
-      throw refuse(path, "is a public key: name the private one in reports.signingKeyFile");
+      throw refuse(path, "is a public key: set reports.signingKeyFile to the private key");
     case "unknown-type":
-      throw refuse(path, `is of type ${parsed.type}, which does not sign here: ${MAKE_ONE}`);
+      throw refuse(path, `is of type ${parsed.type}, which is not supported: ${MAKE_ONE}`);
     case "damaged":
-      throw refuse(path, `is damaged: put it there again, or ${MAKE_ONE}`);
+      throw refuse(path, `is corrupt: restore it, or ${MAKE_ONE}`);
     case "not-a-key":
-      throw refuse(path, `is no private key in the form of OpenSSH or PKCS#8: ${MAKE_ONE}`);
+      throw refuse(path, `is not an OpenSSH or PKCS#8 private key: ${MAKE_ONE}`);
   }
 }
 

@@ -26,7 +26,7 @@ export function openLedger(
   if (branch === config.branch) {
     throw new SourceError(
       "unsupported",
-      `reports cannot go to ${branch}, the branch that is synced`,
+      `cannot push reports to the source branch ${branch}; change reports.branch`,
     );
   }
   const { clock, configFolder } = surroundings;

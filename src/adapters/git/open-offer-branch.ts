@@ -25,7 +25,7 @@ export function openOfferBranch(
   const { clock, configFolder, workDir } = surroundings;
   const location = locateRepository(config.url, configFolder);
   if (location.kind === "folder") {
-    throw new SourceError("unsupported", `${config.url}: a folder takes no pull request`);
+    throw new SourceError("unsupported", `${config.url}: pull requests need a remote repository`);
   }
   const clone = openRemoteClone(
     config,

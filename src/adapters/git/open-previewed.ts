@@ -3,12 +3,11 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource } from "../files/folder-source.ts";
 import { layFolderOver } from "../files/lay-folder-over.ts";
 import { openSource } from "./open-source.ts";
-import { pinCommit } from "./pin-commit.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
 /**
- * The source that the config names, with another branch or commit of it, or a folder, in place of the branch's tip: for
+ * The source that the config names, with another branch, tag or commit of it, or a folder, in place of the branch's tip: for
  * plans of what is not merged yet. Nothing is read or requested yet.
  *
  * @throws {SourceError} `unsupported` for URLs that are not read.
@@ -23,7 +22,7 @@ export function openPreviewed(
     return layFolderOver(openSource(config, surroundings), new FolderSource(folder, config.path));
   }
   if (ref === undefined) return openSource(config, surroundings);
-  return COMMIT.test(ref)
-    ? pinCommit(openSource(config, surroundings), ref)
-    : openSource({ ...config, branch: ref }, surroundings);
+  if (COMMIT.test(ref)) return openSource({ ...config, commit: ref }, surroundings);
+  const unpinned = { tag: undefined, semver: undefined, commit: undefined };
+  return openSource({ ...config, ...unpinned, branch: ref, mayBeTag: true }, surroundings);
 }

@@ -46,6 +46,6 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const words = request.mask(answer.words.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
   throw new SourceError(
     "push-refused",
-    `${request.url}: the server refuses a push to ${branch}: ${words.replace(/[.\s]+$/, "")}; ${advisePush(words)}`,
+    `${request.url}: the server rejected the push to ${branch}: ${words.replace(/[.\s]+$/, "")}; ${advisePush(words)}`,
   );
 }

@@ -99,6 +99,6 @@ function splitBands(lines: readonly PktLine[]): { report: Buffer; said: string }
 function notGit(url: string): SourceError {
   return new SourceError(
     "unreachable",
-    `${url}: the answer to a push is not Git's; does the URL lead to a repository?`,
+    `${url}: invalid response to a push; check that source.url is a Git repository`,
   );
 }

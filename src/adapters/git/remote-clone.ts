@@ -105,7 +105,7 @@ export class RemoteClone {
       if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
       throw new SourceError(
         "unreachable",
-        `${this.#remote.url}: a new clone lacks an object: ${error.message}`,
+        `${this.#remote.url}: a fresh clone is incomplete: ${error.message}`,
         error,
       );
     }

@@ -20,18 +20,24 @@ export function translateGitError(
   if (NOT_GIT.some((kind) => error instanceof kind)) {
     return new SourceError(
       "not-found",
-      `${remote.url}: does not answer as a Git server does (smart HTTP), check source.url: ${said}`,
+      `${remote.url}: the response is not from a Git server; check source.url: ${said}`,
     );
   }
   if (error instanceof Errors.RemoteCapabilityError) {
-    return new SourceError("unsupported", `${remote.url}: the server cannot make shallow clones`);
+    return new SourceError(
+      "unsupported",
+      `${remote.url}: the server does not support shallow clones`,
+    );
   }
   if (DAMAGE.some((kind) => error instanceof kind)) {
     return new DamagedStoreError(said, { cause: error });
   }
   // The library makes a plain Error of what the server says before it breaks off (side band 3).
   if (error.constructor === Error && !("syscall" in error)) {
-    return new SourceError("unreachable", `${remote.url}: the server broke off: ${said}`);
+    return new SourceError(
+      "unreachable",
+      `${remote.url}: the server aborted the transfer: ${said}`,
+    );
   }
   return error;
 }

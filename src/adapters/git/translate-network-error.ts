@@ -44,12 +44,12 @@ export function translateNetworkError(
   if (proxyFault !== undefined)
     return new SourceError("unreachable", `${where}: ${proxyFault}`, error);
   if (TIMED_OUT.has(name) || name === "TimeoutError") {
-    return new SourceError("timed-out", `${where}: no answer in time (${name})`, error);
+    return new SourceError("timed-out", `${where}: the request timed out (${name})`, error);
   }
   if (CERTIFICATE.test(name)) {
     return new SourceError(
       "unreachable",
-      `${where}: the server's certificate is not trusted (${name}), name its CA in caFile`,
+      `${where}: the server's certificate is not trusted (${name}); set caFile to its CA certificate`,
       error,
     );
   }

@@ -127,7 +127,8 @@ export class UndiciHttp implements Transport {
   }
 
   async #send(exchange: Exchange): Promise<Dispatcher.ResponseData> {
-    if (this.#isClosed) throw new SourceError("unreachable", `${this.#access.url}: was closed`);
+    if (this.#isClosed)
+      throw new SourceError("unreachable", `${this.#access.url}: the connection is closed`);
     this.#dispatcher ??= await this.#connect();
     const isOurOrigin = exchange.url.origin === this.#origin;
     const authorization = isOurOrigin ? await this.#authorization() : {};
@@ -163,12 +164,15 @@ export class UndiciHttp implements Transport {
     if (hopsLeft === 0 || !URL.canParse(location, exchange.url.href)) {
       throw new SourceError(
         "unreachable",
-        `${where}: too many redirects, or one that leads nowhere`,
+        `${where}: too many redirects, or a redirect to an invalid URL`,
       );
     }
     const target = new URL(location, exchange.url);
     if (target.protocol !== "https:" && target.protocol !== exchange.url.protocol) {
-      throw new SourceError("unreachable", `${where}: redirects from https to ${target.protocol}`);
+      throw new SourceError(
+        "unreachable",
+        `${where}: refusing a redirect from https: to ${target.protocol}`,
+      );
     }
     target.username = "";
     target.password = "";
@@ -191,7 +195,7 @@ export class UndiciHttp implements Transport {
       if (size > bytesMax) {
         throw new SourceError(
           "too-large",
-          `${this.#access.url}: sends more than ${bytesMax} bytes`,
+          `${this.#access.url}: the response is larger than ${bytesMax} bytes`,
         );
       }
       chunks.push(chunk);

@@ -81,7 +81,7 @@ async function refusePackedConflict(update: RefUpdate): Promise<void> {
 function inTheWay(ref: string): SourceError {
   return new SourceError(
     "push-refused",
-    `${ref} cannot be made, a branch whose name is a part of it (or goes on from it) is in the way, rename one`,
+    `${ref} conflicts with an existing branch (Git cannot have both a and a/b); rename one of them`,
   );
 }
 

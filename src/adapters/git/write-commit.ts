@@ -139,7 +139,7 @@ export async function readFilesAt(
 
 async function readRootTree(store: ObjectStore, tip: string): Promise<string> {
   const commit = parseGitCommit(await store.read(tip, "commit"));
-  if (commit === undefined) throw new DamagedStoreError(`commit ${tip} does not parse`);
+  if (commit === undefined) throw new DamagedStoreError(`commit ${tip} is corrupt`);
   return commit.tree;
 }
 
@@ -201,7 +201,7 @@ function modeOf(present: StoredEntry | undefined): string {
 
 async function readEntries(store: ObjectStore, tree: string): Promise<readonly StoredEntry[]> {
   const entries = parseGitTree(await store.read(tree, "tree"));
-  if (entries === undefined) throw new DamagedStoreError(`tree ${tree} does not parse`);
+  if (entries === undefined) throw new DamagedStoreError(`tree ${tree} is corrupt`);
   return entries;
 }
 
@@ -230,7 +230,7 @@ function segmentsOf(path: string): readonly string[] {
     (part) => part === "" || part === "." || part === ".." || part.toLowerCase() === ".git",
   );
   if (isBad || path.includes("\0")) {
-    throw new SourceError("unsupported", `${path} is no path for a file in Git`);
+    throw new SourceError("unsupported", `${path} is not a valid file path in Git`);
   }
   return segments;
 }

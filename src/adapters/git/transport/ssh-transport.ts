@@ -41,6 +41,8 @@ const OPTIONS = [
 ];
 const KEY_OPTIONS = ["IdentityFile=identity", "IdentitiesOnly=yes", "IdentityAgent=none"];
 const KNOWN_HOSTS_OPTIONS = ["UserKnownHostsFile=known_hosts", "GlobalKnownHostsFile=/dev/null"];
+/** Older servers advertise an empty repository with a lone flush packet, which isomorphic-git takes for version 2. */
+const NO_REFS = [renderPktLine(`${"0".repeat(40)} capabilities^{}\0\n`), PKT_FLUSH];
 
 /**
  * Git over the ssh program, one operation at a time. SSH and smart HTTP carry the same packets: a GET starts a session and
@@ -87,7 +89,8 @@ export class SshTransport implements Transport {
       ? "git-receive-pack"
       : "git-upload-pack";
     const args = sshArguments(this.#access, service, request.headers?.["Git-Protocol"]);
-    const chunks = await this.#connect(args, budget);
+    const received = await this.#connect(args, budget);
+    const chunks = received[0]?.equals(PKT_FLUSH) === true ? NO_REFS : received;
     return {
       ...ok,
       headers: { "content-type": `application/x-${service}-advertisement` },
