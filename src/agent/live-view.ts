@@ -54,7 +54,14 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
   return {
     status: emptyStatus(name),
     mode,
-    source: { url: maskCredentials(source.url), branch: source.branch, path: source.path },
+    source: {
+      url: maskCredentials(source.url),
+      branch: source.branch,
+      tag: source.tag,
+      semver: source.semver,
+      commit: source.commit,
+      path: source.path,
+    },
     lookedAt: "",
     edges: [],
     passes: [],

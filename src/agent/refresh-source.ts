@@ -4,6 +4,7 @@ import type { ScopeOf } from "../core/manifest/manifest.ts";
 import { kindKey, objectKey } from "../core/object/object-id.ts";
 import { compileTemplates } from "../core/restart/compile-templates.ts";
 import { compileHealth } from "../core/rollout/compile-health.ts";
+import { followsBranch } from "../core/source/ref.ts";
 import { SourceError } from "../core/source-error.ts";
 import { shortCommit } from "../core/wording/short-commit.ts";
 import type { ClusterPort } from "../ports/cluster-port.ts";
@@ -92,7 +93,8 @@ async function tryRevision(stack: Stack, commit: string): Promise<void> {
 export async function warnOfRewrite(stack: Stack): Promise<void> {
   const { log, source } = stack.setup.ports;
   const tip = stack.desired?.revision ?? "";
-  if (tip === stack.comparedRevision) return;
+  // Tags and pinned commits need not descend from one another.
+  if (tip === stack.comparedRevision || !followsBranch(stack.setup.config.source)) return;
   const before = await findRevisionBefore(stack);
   if (before === undefined) return;
   stack.comparedRevision = tip;

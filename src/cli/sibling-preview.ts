@@ -1,4 +1,5 @@
 import type { StackConfig } from "../core/config/agent-config.ts";
+import { describeRef } from "../core/source/ref.ts";
 import type { PreviewOf } from "./command.ts";
 import type { StackToOpen } from "./outside.ts";
 
@@ -10,6 +11,7 @@ export function siblingPreview(
   { source }: StackConfig,
   { stack, preview }: Pick<StackToOpen, "stack" | "preview">,
 ): PreviewOf {
-  const isSame = source.url === stack.source.url && source.branch === stack.source.branch;
+  const isSame =
+    source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
   return isSame && preview.ref !== undefined ? { ref: preview.ref } : {};
 }

@@ -1,4 +1,5 @@
 import type { PageStack } from "../core/report/page-document.ts";
+import { describeRef, followsBranch } from "../core/source/ref.ts";
 import { describeState, type StateInWords } from "../core/wording/describe-state.ts";
 import { shortCommit } from "../core/wording/short-commit.ts";
 import { anchor } from "./anchor.ts";
@@ -73,7 +74,7 @@ function renderFacts({ status, source, mode, lookedAt }: PageStack): PageNode {
       : fact("Latest", commitElement(tip), " (not active)"),
     fact(
       "Source",
-      `${source.url}, branch ${source.branch}${source.path === "." ? "" : `, ${source.path}`}`,
+      `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
@@ -97,20 +98,23 @@ function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
   if (lookedAt === "") {
     return emptyNote(
       "Loading",
-      `Lockstep is fetching branch ${source.branch} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
+      `Lockstep is fetching ${describeRef(source)} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
     );
   }
   if (status.revision === "") {
     return emptyNote(
       "No active revision yet",
       status.tip === ""
-        ? `No commit of branch ${source.branch} of ${source.url} has been read yet. Push one, or correct source.url and source.branch in the configuration.`
+        ? `No commit of ${describeRef(source)} of ${source.url} has been read yet. Push one, or correct ${followsBranch(source) ? "source.url and source.branch" : "the source"} in the configuration.`
         : "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
     );
   }
+  const advice = followsBranch(source)
+    ? `Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`
+    : "Check source.path in the configuration.";
   return emptyNote(
     "No objects",
-    `Commit ${shortCommit(status.revision)} has no manifests${place}. Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`,
+    `Commit ${shortCommit(status.revision)} has no manifests${place}. ${advice}`,
   );
 }
 

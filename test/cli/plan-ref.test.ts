@@ -115,7 +115,7 @@ describeReal("plan of what is not merged", () => {
     const branch = await run("plan", "--ref", "nowhere");
     expect([branch.code, branch.stdout]).toEqual([
       3,
-      expect.stringContaining("no branch nowhere; there are main, topic"),
+      expect.stringContaining("branch nowhere not found; existing branches: main, topic"),
     ]);
     const folder = await run("plan", "--path", "nowhere");
     expect([folder.code, folder.stdout]).toEqual([

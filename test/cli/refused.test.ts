@@ -31,7 +31,7 @@ const REFUSED: readonly Refused[] = [
     what: "no such branch",
     change: () => ({ source: { branch: "mian" } }),
     code: "no-such-branch",
-    says: /no branch mian; there are main/,
+    says: /branch mian not found; existing branches: main/,
     advice: /check source\.branch in the configuration/,
   },
   {
@@ -39,7 +39,7 @@ const REFUSED: readonly Refused[] = [
     change: () => ({ source: { url: "nowhere.git" } }),
     code: "not-found",
     says: /nowhere\.git does not exist/,
-    advice: /check source\.url, paths are relative to the configuration file/,
+    advice: /check source\.url \(paths are relative to the configuration file/,
   },
   {
     what: "no such folder in the repository",

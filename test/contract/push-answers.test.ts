@@ -48,7 +48,7 @@ describe("What a server answers to a push", { timeout: 60_000 }, () => {
   test.each<[string, Buffer, string]>([
     ["a rule of the server", report("unpack ok", `ng ${REF} protected branch`), "protected branch"],
     ["a pack that it does not take", report("unpack index-pack failed"), "index-pack failed"],
-    ["nothing about our branch", report("unpack ok"), "refuses a push"],
+    ["nothing about our branch", report("unpack ok"), "rejected the push"],
   ])("%s: push-refused with its words", async (_, answer, words) => {
     const bands = Buffer.concat([band(1, answer), END]);
     expect(await push({ post: bands })).toMatchObject({

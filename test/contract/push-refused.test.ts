@@ -14,7 +14,7 @@ afterAll(async () => {
   await world.close();
 });
 
-/** What forges print when one of their rules refuses a push, and what is said beside it. */
+/** What forges print when one of their rules rejected the push, and what is said beside it. */
 const RULES = [
   [
     "GitHub's protected branch",
@@ -97,6 +97,6 @@ test("a server that takes no forced push takes each report, and refuses a pull r
   const expected = "commit" in rebuilt ? rebuilt.commit : "";
   const next = { ...first, files: new Map([["a.yaml", "a: 3\n"]]), expected };
   expect(await refusalOf(offer.rebuild(next))).toMatch(
-    /^push-refused: .* refuses a push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to force-push to that branch, because the pull request branch is rewritten$/,
+    /^push-refused: .* rejected the push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to force-push to that branch, because the pull request branch is rewritten$/,
   );
 });

@@ -1,5 +1,6 @@
 import type { GraphDocument } from "../graph/describe-graph.ts";
 import type { Mode } from "../mode.ts";
+import type { SourceRef } from "../source/ref.ts";
 import type { StackStatus } from "./status-document.ts";
 
 /** What the page shows: the status, and what only a running agent knows beside it. Redacted already. */
@@ -12,7 +13,7 @@ export interface PageDocument {
 export interface PageStack {
   readonly status: StackStatus;
   readonly mode: Mode;
-  readonly source: { readonly url: string; readonly branch: string; readonly path: string };
+  readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lookedAt: string;
   readonly edges: GraphDocument["edges"];
