@@ -121,7 +121,7 @@ function addOrders(program: Program): void {
   program
     .command("validate")
     .description("check the configuration and the manifests; needs no cluster")
-    .argument("[path]", "a folder or file with manifests instead of the stacks' sources");
+    .argument("[path]", "a manifest file or folder to check instead of the stacks' sources");
   program
     .command("suspend")
     .description("suspend a stack: keep watching it, but apply no changes")

@@ -103,7 +103,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
 
     const object = await run("release", idIn(place.namespace, SKY));
     expect(object.code).toBe(1);
-    expect(object.stdout).toContain(`refused ${idIn(place.namespace, SKY)}: `);
+    expect(object.stdout).toContain(`failed ${idIn(place.namespace, SKY)}: `);
   });
 
   test("F15: a kind that may not be listed leaves open what the stack has: exit code 3, and the parent stays to say where to look", async () => {

@@ -34,7 +34,7 @@ describeReal("A configuration that changes while the agent runs", () => {
 
     await appendFile(join(place.folder, "agent.config.yaml"), "\nstakcs: []\n");
     await eventually("the broken one is refused", () =>
-      agent.said().includes("the old one stays in force"),
+      agent.said().includes("the previous one stays active"),
     );
     await place.commit(manifestFiles(settings("colours", { sky: "grey" })));
     await eventually("the old one works", async () => (await sky()) === "grey");
