@@ -34,7 +34,7 @@ try {
   const page = await browser.newPage({ viewport: { width: 1400, height: 720 } });
   await page.goto(`http://127.0.0.1:${port}`);
   await commitUpgrade(join(folder, ".lockstep/repository"));
-  await page.getByText("4 held").first().waitFor();
+  await page.getByText("4 of 10 objects ready").first().waitFor();
   await page.screenshot({
     path: join(ROOT, "docs/images/status-page.png"),
     animations: "disabled",

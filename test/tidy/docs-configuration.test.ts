@@ -49,7 +49,7 @@ test("the JSON Schema is up to date (npm run docs)", async () => {
   );
 });
 
-test.each([["agent.config.yaml", read("agent.config.yaml")], ...EXAMPLES])(
+test.each([["agent.config.yaml", read("agent.config.yaml")] as const, ...EXAMPLES])(
   "%s is valid for Lockstep and for the JSON Schema",
   (name, code) => {
     const config = completeExample(code);
