@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly schedule: SchedulePort;
   /** Without one the stack is nobody else's: tests, and the first sync of a new cluster. */
   readonly lease: LeasePort | undefined;
+  /** The caller has more to write after the run, and releases the Lease itself. */
+  readonly keepsLease?: boolean;
   readonly onStatus: (status: StackStatus, outcome: PassOutcome) => void;
   /** Told who else holds the stack, before the first pass that only watches; `undefined`: it is ours now. */
   readonly onHolder?: (holder: string | undefined) => void;
@@ -76,20 +78,16 @@ export async function runStack(stack: Stack, options: RunOptions): Promise<void>
     end();
     options.signal.removeEventListener("abort", end);
     for (const stop of stops) stop();
-    if (holdsStack(stack)) await leaveStack(stack, options.lease);
+    if (holdsStack(stack)) await leaveStack(stack, options);
   }
 }
 
 /** The last word of a run. A cluster that does not take it is no reason to end badly: the Lease expires by itself. */
-async function leaveStack(stack: Stack, lease: LeasePort | undefined): Promise<void> {
-  const { log } = stack.setup.ports;
-  try {
+async function leaveStack(stack: Stack, { lease, keepsLease }: RunOptions): Promise<void> {
+  await orWarning(stack, async () => {
     await recordEnd(stack);
-    await lease?.release(leaseName(stack));
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    log.warn(error.message, { stack: stack.setup.config.name, code: error.code });
-  }
+    if (keepsLease !== true) await lease?.release(leaseName(stack));
+  });
 }
 
 /** One Lease for each stack. */
@@ -107,6 +105,26 @@ async function followTip(stack: Stack, signal: AbortSignal): Promise<void> {
     if (isFirst || isNews) stack.wakeUp.ring();
     // oxlint-disable-next-line no-await-in-loop -- see above
     await stack.askSource.wait();
+  }
+}
+
+/** Renews the stack's Lease while `work` runs, then releases it. A Lease that was lost is not taken again. */
+export async function whileHolding<Result>(
+  stack: Stack,
+  lease: LeasePort,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const ended = new AbortController();
+  async function renew(): Promise<void> {
+    if (stack.isHolder) await holdOnce(stack, lease);
+  }
+  const renewing = keepLease(stack, renew, ended.signal);
+  try {
+    return await work();
+  } finally {
+    ended.abort();
+    await renewing;
+    if (holdsStack(stack)) await orWarning(stack, async () => lease.release(leaseName(stack)));
   }
 }
 
@@ -163,7 +181,9 @@ function tellHolder(stack: Stack, holder: string | undefined): void {
 async function holdOnce(stack: Stack, lease: LeasePort): Promise<LeaseState | undefined> {
   const { clock } = stack.setup.ports;
   const wasHolder = stack.isHolder;
-  const state = await askLease(stack, lease);
+  const state = await orWarning(stack, async () => lease.hold(leaseName(stack)));
+  // A pass that ran while the renewal was overdue wrote nothing.
+  if (wasHolder && !holdsStack(stack)) stack.wakeUp.ring();
   if (state === undefined) stack.isHolder = wasHolder && clock.now() < stack.holdsUntilMs;
   else stack.isHolder = state.kind === "held";
   if (state?.kind === "held") stack.holdsUntilMs = state.renewBeforeMs;
@@ -173,10 +193,13 @@ async function holdOnce(stack: Stack, lease: LeasePort): Promise<LeaseState | un
   return state;
 }
 
-async function askLease(stack: Stack, lease: LeasePort): Promise<LeaseState | undefined> {
+async function orWarning<Result>(
+  stack: Stack,
+  request: () => Promise<Result>,
+): Promise<Result | undefined> {
   const { log } = stack.setup.ports;
   try {
-    return await lease.hold(leaseName(stack));
+    return await request();
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     log.warn(error.message, { stack: stack.setup.config.name, code: error.code });

@@ -6,11 +6,11 @@ import type { SchedulePort } from "../ports/schedule-port.ts";
 import { settleOffer } from "./deliver-offer.ts";
 import { flushReport } from "./deliver-report.ts";
 import { awaitsSibling, hasEnded } from "./has-ended.ts";
-import { forgetParent } from "./holds-stack.ts";
+import { forgetParent, holdsStack } from "./holds-stack.ts";
 import { readStoredStatus } from "./open-stack.ts";
 import { refreshTip } from "./refresh-source.ts";
 import { runPass } from "./run-pass.ts";
-import { leaseName, runStack } from "./run-stack.ts";
+import { leaseName, runStack, whileHolding } from "./run-stack.ts";
 import type { Stack } from "./stack.ts";
 import { settleCommits } from "./tell-commits.ts";
 
@@ -37,13 +37,14 @@ export interface SyncOptions {
 export async function syncStack(stack: Stack, options: SyncOptions): Promise<StackStatus> {
   const answered = await waitForHolder(stack, options);
   if (answered !== undefined) return answered;
-  const status = options.isOnePass
-    ? await syncOnce(stack, options)
-    : await syncToRest(stack, options);
-  await flushReport(stack);
-  await settleOffer(stack);
-  await settleCommits(stack);
-  return withOwnRefusals(stack, status);
+  const atRest = options.isOnePass ? undefined : await syncToRest(stack, options);
+  return await whileHolding(stack, options.lease, async () => {
+    const status = atRest ?? (await syncOnce(stack, options));
+    await flushReport(stack);
+    await settleOffer(stack);
+    await settleCommits(stack);
+    return withOwnRefusals(stack, status);
+  });
 }
 
 /** Exactly one pass on the branch's present tip. */
@@ -51,8 +52,11 @@ async function syncOnce(stack: Stack, options: SyncOptions): Promise<StackStatus
   await refreshTip(stack);
   const { status } = await runPass(stack, { isPreview: false, isOnly: true });
   options.onStatus(status);
-  await options.lease.release(leaseName(stack));
-  return status;
+  if (holdsStack(stack) || status.inSync) return status;
+  throw new ClusterError(
+    "conflict",
+    `stack ${stack.setup.config.name}: lost its Lease during the pass and stopped writing; run sync again`,
+  );
 }
 
 async function syncToRest(stack: Stack, options: SyncOptions): Promise<StackStatus> {
@@ -68,6 +72,7 @@ async function syncToRest(stack: Stack, options: SyncOptions): Promise<StackStat
     signal: ended.signal,
     schedule: options.schedule,
     lease: options.lease,
+    keepsLease: true,
     onStatus: options.onStatus,
     isDone: ({ status, looksAgain }) =>
       stack.hasAskedSource && !looksAgain && hasEnded(stack, status) && !awaitsSibling(stack),
