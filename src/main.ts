@@ -22,6 +22,7 @@ import { openPreviewed } from "./adapters/git/open-previewed.ts";
 import { openSource } from "./adapters/git/open-source.ts";
 import { seedExample } from "./adapters/git/seed-example.ts";
 import { chooseCredentials } from "./adapters/kubernetes/choose-credentials.ts";
+import { ClusterPins } from "./adapters/kubernetes/cluster-pins.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connect-kubernetes.ts";
 import { createLog } from "./adapters/log/create-log.ts";
 import { openLogOutlet } from "./adapters/log/open-log-outlet.ts";
@@ -71,6 +72,7 @@ const family = new Map<string, Stack>();
 
 /** One connection to the cluster for all stacks; opened by the first. */
 let connection: ReturnType<typeof connectKubernetes> | undefined;
+const clusterPins = new ClusterPins();
 /** The embedded cluster, once somebody asked for it. */
 let embedded: Promise<OpenEmbedded> | undefined;
 
@@ -161,8 +163,9 @@ function makeOutside(command: { readonly config: string }, version: string): Out
     seedExample: async (config, stack) => {
       const example = await seedExample(config, stack, configFolder);
       const { url } = stack.source;
-      if (example === "made")
+      if (example === "made") {
         log.info(`created the example repository ${url} from manifests-example`);
+      }
       return example === "other" ? undefined : typedPath(resolve(configFolder, url), process.cwd());
     },
     openEmbedded: async (config) => {
@@ -240,6 +243,8 @@ function connect(
       home: homedir(),
       embedded: kubeconfig,
     }),
+    // An embedded cluster in another process may come back on another port.
+    pins: kubeconfig === undefined ? clusterPins : undefined,
     manager,
     namespace,
     holder: `${hostname()}_${process.pid}_${randomBytes(4).toString("hex")}`,

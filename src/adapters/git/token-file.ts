@@ -1,4 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
+import { decodeText } from "../../core/manifest/text-encoding.ts";
 import { SourceError } from "../../core/source-error.ts";
 
 const TOKEN_BYTES_MAX = 64 * 1024;
@@ -21,7 +22,7 @@ export class TokenFile {
       const { mtimeMs, size, ino } = await stat(this.#path);
       const mark = `${mtimeMs} ${size} ${ino}`;
       if (mark !== this.#seen.mark && size <= TOKEN_BYTES_MAX) {
-        this.#seen = { mark, token: (await readFile(this.#path, "utf8")).trim() };
+        this.#seen = { mark, token: decodeText(await readFile(this.#path)).text.trim() };
       }
     } catch (error) {
       throw new SourceError("unauthorized", `${this.#what} ${this.#path} cannot be read`, error);

@@ -2,6 +2,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import type { ClusterPins } from "./cluster-pins.ts";
 import { CredentialCache } from "./credential-cache.ts";
 import { HttpClient } from "./http-client.ts";
 import { KubernetesCluster } from "./kubernetes-cluster.ts";
@@ -10,6 +11,8 @@ import { type CredentialSource, loadCredentials } from "./load-credentials.ts";
 
 export interface ConnectOptions {
   readonly credentials: CredentialSource;
+  /** Outlives the connection, so that a configuration reload stays on the same cluster. */
+  readonly pins?: ClusterPins | undefined;
   /** Field manager (`agent.name`). */
   readonly manager: string;
   /** The agent's own namespace, where its Leases are. */
@@ -36,7 +39,8 @@ export function connectKubernetes(options: ConnectOptions): {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
   let isNamed = false;
   const credentials = new CredentialCache(async () => {
-    const loaded = await loadCredentials(options.credentials);
+    const loaded = await (options.pins?.load(options.credentials) ??
+      loadCredentials(options.credentials));
     // A kubeconfig may lead to another cluster than a person thinks.
     if (!isNamed) log.info(`using the API server at ${loaded.server}`);
     isNamed = true;

@@ -3,6 +3,7 @@ import { dirname, resolve } from "node:path";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { parse } from "yaml";
 import { ClusterError } from "../../core/cluster-error.ts";
+import { decodeText } from "../../core/manifest/text-encoding.ts";
 import { isJsonObject, type JsonObject, listAt, objectAt, textAt } from "../../core/object/json.ts";
 import { explainUnreadable } from "../../core/wording/explain-unreadable.ts";
 
@@ -21,6 +22,8 @@ export type CredentialSource =
 export interface Credentials {
   /** Origin and base path, without a slash at the end. */
   readonly server: string;
+  /** The kubeconfig context that was used. */
+  readonly context?: string;
   readonly tls: TlsMaterial;
   /** Authorization and impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;
@@ -104,7 +107,7 @@ async function readNamedFile(
   about: { readonly what: string; readonly advice: string },
 ): Promise<string> {
   try {
-    return await readFile(path, "utf8");
+    return decodeText(await readFile(path)).text;
   } catch (cause) {
     if (!(cause instanceof Error && "code" in cause)) throw cause;
     const why = explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
@@ -145,6 +148,7 @@ async function credentialsOf(
     extras.tokenFile === undefined ? {} : { authorization: await bearerOf(extras.tokenFile) };
   return {
     server: server.replace(/\/+$/, ""),
+    context: config.getCurrentContext(),
     tls: applied.tls,
     headers: { ...tokenFile, ...applied.headers, ...extras.impersonation },
     proxyUrl: cluster.proxyUrl,

@@ -40,6 +40,7 @@ describe("loadCredentials", () => {
       `${CLUSTER}users:\n  - { name: u, user: ${braced(user)} }\n`,
     );
     expect(credentials).toEqual({
+      context: "x",
       server: "https://api.example:6443/base",
       tls: { rejectUnauthorized: false, servername: "other" },
       headers,
