@@ -52,7 +52,7 @@ export class LocalRepository implements SourcePort {
       if (found === undefined) throw await missingRef(folder, ref, list);
       tip = await this.#reading(undefined, async () => await peelRef(store, found));
     }
-    if (this.#source.verifier !== undefined) await this.readCommit(tip);
+    if (ref.commit !== undefined || this.#source.verifier !== undefined) await this.readCommit(tip);
     return tip;
   }
 
