@@ -15,6 +15,8 @@ export const CONTROL_KEYS = {
   stack: "lockstep.dev/stack",
   /** Annotation on every applied object: the commit at which its intent was last applied. */
   revision: "lockstep.dev/revision",
+  /** Annotation on an applied object that its commit alone does not determine: the digest of its manifest. */
+  rendered: "lockstep.dev/rendered",
   /** Label on every applied object: the ApplySet's id. */
   partOf: "applyset.kubernetes.io/part-of",
 } as const;

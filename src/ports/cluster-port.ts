@@ -3,6 +3,7 @@ import type { SeenEdit } from "../core/drift/seen-edits.ts";
 import type { JsonObject } from "../core/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../core/object/object-id.ts";
 import type { Sighting } from "../core/object/sighting.ts";
+import type { Capabilities } from "../core/render/rendered-file.ts";
 import type { KindFacts } from "../core/rollout/rollout-reading.ts";
 
 /** A kind that the API server serves at one version. */
@@ -114,6 +115,12 @@ export interface ClusterPort {
     readonly kind: string;
     readonly version?: string;
   }): Promise<ServedKind | undefined>;
+  /**
+   * The server's version and APIs, from cached discovery unless `isFresh`. `silentGroups` did not answer, so their kinds are missing.
+   */
+  readCapabilities(
+    isFresh: boolean,
+  ): Promise<Capabilities & { readonly silentGroups: readonly string[] }>;
   /** One fresh GET by name. */
   read(ref: ObjectRef): Promise<Sighting>;
   /** Many fresh reads by name, bounded concurrency; refusals become `unreadable`. */

@@ -88,6 +88,10 @@ export class SimPort implements ClusterPort {
     return [...this.#server.select(selection).values()];
   }
 
+  async readCapabilities(): ReturnType<ClusterPort["readCapabilities"]> {
+    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], silentGroups: [] };
+  }
+
   async findKindsOf(labelSelector: string): Promise<KindsOf> {
     await this.#ask("list", labelSelector);
     return { kinds: this.#server.kindsOf(labelSelector), unknown: [], unanswered: [] };

@@ -106,6 +106,10 @@ export class FakeCluster implements ClusterPort {
     return [...this.selected(selection).values()];
   }
 
+  async readCapabilities(): ReturnType<ClusterPort["readCapabilities"]> {
+    return { kubeVersion: "v1.34.0", apiVersions: ["v1"], silentGroups: [] };
+  }
+
   async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
     await this.#ask("find kinds");
     return findFakeKinds(this, labelSelector, group);

@@ -25,6 +25,7 @@ export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPor
     },
     readMany: async (refs) => cluster.readMany(refs),
     list: async (selection) => cluster.list(selection),
+    readCapabilities: async (isFresh) => cluster.readCapabilities(isFresh),
     findKindsOf: async (labelSelector) => cluster.findKindsOf(labelSelector),
     async apply(request) {
       if (request.isDryRun) {

@@ -58,6 +58,7 @@ function numbered(cluster: ClusterPort, pass: Pass): ClusterPort {
     read: async (ref) => pass(async () => cluster.read(ref)),
     readMany: async (refs) => pass(async () => cluster.readMany(refs)),
     list: async (selection) => pass(async () => cluster.list(selection)),
+    readCapabilities: async (isFresh) => cluster.readCapabilities(isFresh),
     findKindsOf: async (labelSelector, group) =>
       pass(async () => cluster.findKindsOf(labelSelector, group)),
     apply: async (request) => pass(async () => cluster.apply(request)),

@@ -1,6 +1,7 @@
 import type { ClusterError } from "../../core/cluster-error.ts";
-import type { JsonObject } from "../../core/object/json.ts";
+import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { apiVersionOf, kindKey } from "../../core/object/object-id.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { HttpClient } from "./http-client.ts";
 import {
   type DiscoveredKind,
@@ -47,6 +48,7 @@ export class Discovery {
   readonly #client: HttpClient;
   #index: Promise<Discovered> | undefined;
   #reload: Promise<Discovered> | undefined;
+  #version: string | undefined;
   readonly #missedAtMs = new Map<string, number>();
 
   constructor(client: HttpClient) {
@@ -69,6 +71,21 @@ export class Discovery {
     if (silentIn(known).length > 0) known = await this.#loadAgain();
     const kinds = [...known.index.values()].flatMap(([preferred]) => preferred ?? []);
     return { kinds, silent: silentIn(known) };
+  }
+
+  /** @throws {ClusterError} */
+  async capabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
+    if (isFresh || this.#version === undefined)
+      this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
+    const known = await (isFresh || this.#index === undefined ? this.#loadAgain() : this.#index);
+    const names = [...known.index.values()]
+      .flat()
+      .flatMap((kind) => [apiVersionOf(kind), `${apiVersionOf(kind)}/${kind.kind}`]);
+    return {
+      kubeVersion: this.#version,
+      apiVersions: [...new Set(names)].toSorted(),
+      silentGroups: silentIn(known),
+    };
   }
 
   /** Something that serves kinds has changed: the next question asks the server. */

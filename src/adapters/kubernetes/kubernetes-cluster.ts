@@ -70,6 +70,10 @@ export class KubernetesCluster implements ClusterPort {
     return { ...served, facts: { hasStatusSubresource, declaresObservedGeneration } };
   }
 
+  async readCapabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
+    return this.#discovery.capabilities(isFresh);
+  }
+
   /** What may not be read is `unreadable`; a server that does not answer throws. */
   async read(ref: ObjectRef): Promise<Sighting> {
     const kind = await this.#discovery.find(wantedOf(ref));

@@ -3,7 +3,10 @@ import type { Manifest } from "../manifest/manifest.ts";
 import type { ReadingBudget } from "./reading-budget.ts";
 
 /** Of a drift what an edit of Git needs to know. Values are the real ones, never redacted ones. */
-export type AdoptableDrift = Pick<Drift, "id" | "class" | "path" | "desired" | "live">;
+export type AdoptableDrift = Pick<
+  Drift,
+  "id" | "class" | "path" | "desired" | "live" | "isSensitive"
+>;
 
 /** What is to be taken from the cluster into Git. */
 export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
@@ -26,6 +29,10 @@ export type UnadoptedReason =
   | "rights"
   /** A build made the manifest: no file says the value itself. */
   | "kustomize"
+  /** A chart or variables produced the manifest. */
+  | "rendered"
+  /** The file is encrypted, or the object holds secret values. */
+  | "encrypted"
   /** The whole object is gone: its manifest is a person's to delete. */
   | "missing-object"
   /** An ownership fault: Git and the cluster have the same value. */

@@ -34,7 +34,9 @@ export function findUnadoptable(
   const reason = reasonAgainst(drift, includesRights);
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
-  return KUSTOMIZATION_FILE.test(manifest.place.file) ? "kustomize" : undefined;
+  if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
+  if (KUSTOMIZATION_FILE.test(manifest.place.file)) return "kustomize";
+  return manifest.rendering === undefined ? undefined : "rendered";
 }
 
 /** What is never adopted, wherever it is written. */

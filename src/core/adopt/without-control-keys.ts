@@ -5,6 +5,7 @@ import type { FieldPath } from "../ownership/field-path.ts";
 const OWN_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
   CONTROL_KEYS.partOf,
   CONTROL_KEYS.skip,
   CONTROL_KEYS.skipUntil,

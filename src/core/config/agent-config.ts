@@ -5,6 +5,7 @@ import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render
 import type { VersionPath } from "../rollout/declared-version.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
+import type { SubstituteConfig } from "./substitute-config.ts";
 
 /** The normalised configuration. Times are milliseconds; paths are as written, relative to the file. */
 export interface AgentConfig {
@@ -62,6 +63,8 @@ export interface StackConfig {
   /** Earlier names: what belongs to them moves to this one. */
   readonly renamedFrom: readonly string[];
   readonly source: SourceConfig;
+  /** Absent: variable expressions are ordinary text. */
+  readonly substitute?: SubstituteConfig | undefined;
   readonly helm: HelmSettings;
   /** `undefined`: nothing is decrypted. */
   readonly decryption: DecryptionSettings | undefined;

@@ -85,6 +85,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     decryption: written.decryption,
     remotes: { allowHosts, credentials },
     namespace: written.namespace,
+    substitute: written.substitute,
     schedule: written.schedule,
     mode: written.mode,
     modes: written.modes,

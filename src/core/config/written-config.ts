@@ -11,6 +11,7 @@ import { checkSchedule } from "./check-schedule.ts";
 import { checkSourceUrl } from "./check-source-url.ts";
 import { CHECK_TEXT, checkDuration } from "./check-text.ts";
 import { checkCommit, checkSemverRange, checkTag } from "./source-keys.ts";
+import { substituteConfig } from "./substitute-config.ts";
 import { notYet, section, text, wholeNumber } from "./written-field.ts";
 
 const HOUR_MS = 3_600_000;
@@ -210,6 +211,7 @@ const stack = section({
   namespace: label.default("default"),
   helm: helm.prefault({}),
   decryption: section({ ageKeyFile: plain.optional() }).optional(),
+  substitute: substituteConfig.optional(),
   serviceAccount: notYet(),
   allow: section({ namespaces: notYet([]), kinds: notYet([]) }).optional(),
   allowSkip: z.boolean().default(true),

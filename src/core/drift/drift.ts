@@ -42,4 +42,6 @@ export interface Drift {
   readonly sharedWith: readonly string[];
   /** Of what is let be: the rule that says so. */
   readonly rule?: string;
+  /** The object holds decrypted values or variables from Secrets. */
+  readonly isSensitive?: boolean;
 }

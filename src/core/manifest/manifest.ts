@@ -1,3 +1,4 @@
+import type { GeneratedField } from "../inputs/generated-fields.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 
@@ -15,6 +16,13 @@ export interface ManifestPlace {
   readonly column: number;
 }
 
+/** What is known about a manifest that depends on a chart, variables or a decryption key. */
+export interface Rendering {
+  readonly generated: readonly GeneratedField[];
+  /** It holds decrypted values or variables from Secrets. */
+  readonly isSensitive: boolean;
+}
+
 /** One desired object and where it came from. */
 export interface Manifest {
   readonly id: ObjectId;
@@ -22,6 +30,10 @@ export interface Manifest {
   /** As written, minus what is stripped, with `metadata.namespace` filled in for namespaced kinds. */
   readonly body: JsonObject;
   readonly place: ManifestPlace;
+  /** Absent when the commit alone determines the manifest. */
+  readonly rendering?: Rendering;
+  /** Set with `rendering`: identifies the content. It is the same for every render, and reveals no secret. */
+  readonly digest?: string;
 }
 
 /** Something that works but that the author would want to know. */

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import type { Problem } from "../problem.ts";
-import type { LeftOut, Lint, ManifestPlace } from "./manifest.ts";
+import type { LeftOut, Lint, ManifestPlace, Rendering } from "./manifest.ts";
 
 /** One object of a file, before the rest of the revision is known. */
 export interface WrittenManifest {
@@ -11,6 +11,7 @@ export interface WrittenManifest {
   /** Without what is stripped. */
   readonly body: JsonObject;
   readonly place: ManifestPlace;
+  readonly rendering?: Rendering;
 }
 
 /** What one file says. Depends on nothing but its path and text. */

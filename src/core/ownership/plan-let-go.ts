@@ -52,7 +52,11 @@ function isOurLabel(key: string): boolean {
 }
 
 function isOurAnnotation(key: string): boolean {
-  return key === CONTROL_KEYS.revision || key.startsWith(CONTROL_PREFIXES.seen);
+  return (
+    key === CONTROL_KEYS.revision ||
+    key === CONTROL_KEYS.rendered ||
+    key.startsWith(CONTROL_PREFIXES.seen)
+  );
 }
 
 function markAt(field: "labels" | "annotations"): (key: string) => string {

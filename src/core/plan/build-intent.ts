@@ -35,7 +35,7 @@ export function buildIntent(manifest: Manifest, stamp: Stamp): Intent {
   const isSame = known?.rules === stamp.rules && known.intent.revision === stamp.revision;
   if (isSame) return known.intent;
   const labelled = labelBody(manifest.body, stamp.rules);
-  const body = stampBody(labelled, stamp.revision);
+  const body = stampBody(labelled, stamp.revision, manifest.digest);
   const hash =
     known?.rules === stamp.rules ? known.intent.hash : stamp.digest(canonicalText(labelled));
   const intent: Intent = {
@@ -43,7 +43,8 @@ export function buildIntent(manifest: Manifest, stamp: Stamp): Intent {
     created: body,
     expected: body,
     hash,
-    createdHash: hash,
+    // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
+    createdHash: manifest.digest === undefined ? hash : stamp.digest(manifest.digest),
     revision: stamp.revision,
   };
   intents.set(manifest, { rules: stamp.rules, intent });
@@ -58,9 +59,10 @@ export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
   });
 }
 
-/** A body with the commit at which it is applied. */
-export function stampBody(body: JsonObject, revision: string): JsonObject {
-  return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision });
+/** A body with the commit at which it is applied, and the digest of its manifest if it has one. */
+export function stampBody(body: JsonObject, revision: string, digest?: string): JsonObject {
+  const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
+  return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
 }
 
 /**

@@ -110,6 +110,7 @@ function isSameMemory(a: ObjectMemory, b: ObjectMemory): boolean {
     verified,
     uid,
     appliedRevision,
+    appliedDigest,
     preflight,
     refused,
     progress,
@@ -129,6 +130,7 @@ function isSameMemory(a: ObjectMemory, b: ObjectMemory): boolean {
   const equalities = [
     uid === b.uid,
     appliedRevision === b.appliedRevision,
+    appliedDigest === b.appliedDigest,
     preflight === b.preflight,
     refused === b.refused,
     progress === b.progress,

@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../control-keys.ts";
+import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
@@ -47,7 +48,10 @@ export function describeBlame(input: BlameInput): Blame {
   const kept = entries.filter((entry) => standingOf(entry, rules) !== "apart");
   const apart = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
-  const unowned = git === undefined ? [] : findUnownedReleases(git, { id, live, owned: all });
+  const unowned =
+    git === undefined
+      ? []
+      : findUnownedReleases(git, { id, live, owned: all, isSensitive: holdsSecrets(input) });
   return {
     id: objectKey(id),
     stack: rules.name,
@@ -62,6 +66,10 @@ export function describeBlame(input: BlameInput): Blame {
   };
 }
 
+function holdsSecrets({ manifest, live }: BlameInput): boolean {
+  return isSensitive(manifest?.digest, appliedDigestOf(live));
+}
+
 interface Ground {
   readonly input: BlameInput;
   readonly entries: readonly ManagerEntry[];
@@ -71,7 +79,7 @@ function describeField(path: FieldPath, { input, entries }: Ground): FieldBlame 
   const { id, live, git, rules } = input;
   const intent = git?.intent;
   const text = formatPath(path);
-  const place = { id, path: text };
+  const place = { id, path: text, isSensitive: holdsSecrets(input) };
   const found = resolvePath(live, path);
   const wanted = intent === undefined ? undefined : valueIn(intent, path);
   const value = found.kind === "found" ? found.value : undefined;

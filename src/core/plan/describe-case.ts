@@ -1,4 +1,5 @@
 import type { SeenEdit } from "../drift/seen-edits.ts";
+import { appliedDigestOf } from "../inputs/render-digest.ts";
 import { isMember } from "../inventory/is-member.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import type { JobEnd } from "../object/job-end.ts";
@@ -85,7 +86,8 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const { intent: wanted, lints, ...own } = releaseWanted(manifest, look, { live, released });
   const takeOver = findTakeOver(manifest, { live, owner, memory: remembered }, look);
   const revision = findAppliedRevision({ live, owner, memory: remembered }, look);
-  const lastApplied = findLastApplied(manifest, { revision, live, released }, look);
+  const digest = appliedDigestOf(live) ?? remembered.appliedDigest;
+  const lastApplied = findLastApplied(manifest, { revision, digest, live, released }, look);
   const isGone = sighting?.kind === "absent";
   const gone = { isGone, isSame: isCarrying(lastApplied, wanted), last: look.gone.get(key) };
   const memory = rememberGoneJob(remembered, gone, wanted.createdHash);
@@ -117,7 +119,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     restart: NO_RESTART,
     questions: [
       ...askIf(sighting === undefined, { ask: "object", ref }),
-      ...askIf(lastApplied === undefined, { ask: "manifest-at", ref, commit: revision }),
+      ...askIf(lastApplied === undefined, { ask: "manifest-at", ref, commit: revision, digest }),
       ...commitsAsked(takeOver).map((commit) => ({ ask: "manifest-at", ref, commit }) as const),
       ...askIf(takeOver.kind === "unheard", { ask: "siblings", ref }),
     ],
@@ -222,6 +224,7 @@ function findLastApplied(
   manifest: Manifest,
   seen: {
     readonly revision: string;
+    readonly digest: string | undefined;
     readonly live: JsonObject | undefined;
     readonly released: Released;
   },
@@ -230,17 +233,34 @@ function findLastApplied(
   const { revision } = seen;
   if (revision === "") return { kind: "none" };
   const key = objectKey(manifest.id);
-  const earlier =
-    revision === look.desired.revision ? manifest : look.earlier.get(manifestAtKey(key, revision));
+  const isCurrent =
+    seen.digest === undefined
+      ? revision === look.desired.revision
+      : seen.digest === manifest.digest;
+  const earlier = isCurrent
+    ? manifestAt(manifest, revision, look)
+    : look.earlier.get(manifestAtKey(key, revision, seen.digest));
   if (earlier === undefined) return undefined;
   if (earlier === "unreachable") return { kind: "unreachable", revision };
   // In another API version it can neither be compared with what is live nor be applied at this one's path.
   if (earlier === "lost" || earlier.apiVersion !== manifest.apiVersion) {
     return { kind: "lost", revision };
   }
+  // Other inputs rendered what was applied. Reverting to this manifest would take a change past its gates.
+  if (earlier.digest !== seen.digest) return { kind: "lost", revision };
   const { rules, digest } = look;
   const { intent } = releaseIntent(earlier, { rules, revision, digest }, seen);
   return { kind: "known", intent };
+}
+
+const earlierCopies = new WeakMap<Manifest, Manifest>();
+
+/** Intents are cached per manifest and revision, so an unchanged manifest needs a copy for the revision that applied it. */
+function manifestAt(manifest: Manifest, revision: string, { desired }: Look): Manifest {
+  if (revision === desired.revision) return manifest;
+  const copy = earlierCopies.get(manifest) ?? { ...manifest };
+  earlierCopies.set(manifest, copy);
+  return copy;
 }
 
 function isCarrying(lastApplied: LastApplied | undefined, wanted: Intent): boolean {

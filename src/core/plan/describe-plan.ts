@@ -1,3 +1,4 @@
+import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { isTerminating, uidOf } from "../object/live-object.ts";
 import { standingOf } from "../ownership/foreign-rules.ts";
@@ -15,7 +16,7 @@ import { isBeside } from "./is-beside.ts";
 import type { Look, ObjectMemory, StackRules } from "./look.ts";
 import { markUnadoptable } from "./mark-unadoptable.ts";
 import { modeIn } from "./mode-of.ts";
-import type { ObjectPlan, WriteStep } from "./plan.ts";
+import type { ObjectPlan, PlannedDrift, WriteStep } from "./plan.ts";
 import { planDrifts } from "./plan-drifts.ts";
 import { isRevertAsked } from "./plan-revert.ts";
 import { readWrittenRevision } from "./read-written-revision.ts";
@@ -51,7 +52,10 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
       ...pace.conditions,
     ],
     drifts: drifts.map((each) =>
-      markUnadoptable(each, { manifest: item.manifest, includesRights: rules.offersRights }),
+      markUnadoptable(markSensitive(each, item), {
+        manifest: item.manifest,
+        includesRights: rules.offersRights,
+      }),
     ),
     ...(rolls === undefined ? {} : { restartsPods: rolls }),
     version: describeVersions(item, versions, rules),
@@ -70,6 +74,15 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
     lookAgainAtMs: findLookAgain(item, [phase, fight, pace]),
     learned: learnLook(item, { ...decision, ...learned }, world.look),
   };
+}
+
+function markSensitive(
+  planned: PlannedDrift,
+  { manifest, live, memory }: ObjectCase,
+): PlannedDrift {
+  return isSensitive(manifest.digest, appliedDigestOf(live), memory.appliedDigest)
+    ? { ...planned, drift: { ...planned.drift, isSensitive: true } }
+    : planned;
 }
 
 function findLookAgain(
@@ -110,6 +123,7 @@ function learnLook(
     ...item.memory,
     verified: decision.drift.verified,
     uid: uidOfLasting(item),
+    appliedDigest: appliedDigestOf(lastingOf(item)) ?? item.memory.appliedDigest,
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.memory.preflight,
     progress: decision.progress,

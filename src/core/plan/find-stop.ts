@@ -1,6 +1,8 @@
+import { findUnfilledVariables } from "../inputs/unfilled-variables.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
 import { isTerminating } from "../object/live-object.ts";
 import { objectKey } from "../object/object-id.ts";
+import type { Problem } from "../problem.ts";
 import { type Blocker, OWN_ORIGIN } from "../rollout/blocker.ts";
 import { describeProblem } from "../wording/describe-problem.ts";
 import type { Decision } from "./decision.ts";
@@ -10,7 +12,7 @@ import type { World } from "./world.ts";
 /** What forbids any write of an object, whatever its gates say; `undefined`: nothing does. */
 export function findStop(item: ObjectCase, world: World): Partial<Decision> | undefined {
   if (item.mode.mode === "off") return { isSkipped: true };
-  const refused = world.look.desired.graph.refused.get(item.key);
+  const refused = world.look.desired.graph.refused.get(item.key) ?? findUnfilled(item);
   if (refused !== undefined) {
     const message = refused.map(describeProblem).join("; ");
     return { refusal: { code: "refused-component", message, retry: "after-change" } };
@@ -42,6 +44,25 @@ function notServed(item: ObjectCase, world: World): Blocker {
     want,
     have,
   };
+}
+
+/** Taking an object over from Flux must not replace its values with the expressions that Flux filled in. */
+function findUnfilled({
+  key,
+  manifest,
+  live,
+  lastApplied,
+}: ObjectCase): readonly Problem[] | undefined {
+  if (live === undefined || lastApplied.kind !== "none") return undefined;
+  const names = findUnfilledVariables(manifest.body, live);
+  if (names.length === 0) return undefined;
+  return [
+    {
+      where: `${manifest.place.file}:${manifest.place.line}`,
+      what: `${key} is not taken over: Flux filled in ${names.join(", ")}, and this stack does not`,
+      expected: "the variables in the stack's substitute.vars or substitute.from",
+    },
+  ];
 }
 
 const CRD_ORIGIN = "structure:CustomResourceDefinition";

@@ -21,7 +21,12 @@ import { showPath } from "../report/show-path.ts";
  */
 export function findUnownedReleases(
   git: { readonly intent: JsonObject; readonly released: readonly ReleasedPath[] },
-  seen: { readonly id: ObjectId; readonly live: JsonObject; readonly owned: FieldSet },
+  seen: {
+    readonly id: ObjectId;
+    readonly live: JsonObject;
+    readonly owned: FieldSet;
+    readonly isSensitive: boolean;
+  },
 ): readonly UnownedBlame[] {
   const { id, live, owned } = seen;
   const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
@@ -30,7 +35,7 @@ export function findUnownedReleases(
     .map(({ path, value: wanted, by }) => {
       const text = formatPath(path);
       const found = resolvePath(live, path);
-      const place = { id, path: text };
+      const place = { id, path: text, isSensitive: seen.isSensitive };
       return {
         path: showPath(text),
         where: readablePath(showPath(text)),

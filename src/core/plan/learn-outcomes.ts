@@ -1,6 +1,7 @@
 import { noteTransferred } from "../drift/attribute-transferred.ts";
 import { noteReverts } from "../drift/note-fights.ts";
 import type { Edge } from "../graph/edge.ts";
+import { appliedDigestOf } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
@@ -152,6 +153,7 @@ function learnStep(
         : { intentHash: step.intentHash, ownedDigest: ownedDigest(outcome.object, look) },
     uid: uidOf(outcome.object),
     appliedRevision: step.revision,
+    appliedDigest: appliedDigestOf(step.intent),
     refused: undefined,
     progress: undefined,
     sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : learned.sourcesChangedAtMs,

@@ -159,8 +159,8 @@ export interface Look {
 export type EarlierManifest = Manifest | "lost" | "unreachable";
 
 /** Key of `Look.earlier`. */
-export function manifestAtKey(key: ObjectKey, commit: string): string {
-  return `${key}\n${commit}`;
+export function manifestAtKey(key: ObjectKey, commit: string, digest?: string): string {
+  return `${key}\n${commit}${digest === undefined ? "" : `\n${digest}`}`;
 }
 
 export type DryRunAnswer =
@@ -207,6 +207,8 @@ export interface ObjectMemory {
   readonly uid: string;
   /** The commit at which the intent was last applied, for an object that is gone meanwhile. */
   readonly appliedRevision: string;
+  /** The digest of the manifest that was applied then, if it had one. */
+  readonly appliedDigest?: string | undefined;
   /** Outcome of the preflight of an intent. `unverified`: a webhook did not answer the dry run. */
   readonly preflight:
     | { readonly intentHash: string; readonly outcome: "passed" | "unverified" | WriteRefusal }

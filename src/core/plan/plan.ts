@@ -44,8 +44,13 @@ export type Question =
   | ({ readonly ask: "external" } & ExternalTarget)
   /** A fresh GET of a Secret or ConfigMap that a workload uses. */
   | { readonly ask: "source"; readonly ref: ObjectRef }
-  /** The object's manifest at an earlier commit. */
-  | { readonly ask: "manifest-at"; readonly ref: ObjectRef; readonly commit: string };
+  /** The object's manifest at an earlier commit; with `digest`, as the inputs of that time rendered it. */
+  | {
+      readonly ask: "manifest-at";
+      readonly ref: ObjectRef;
+      readonly commit: string;
+      readonly digest?: string | undefined;
+    };
 
 /** One intended write: first the transfer when there is one, then the apply. */
 export interface WriteStep {

@@ -61,7 +61,7 @@ function makeReleased(
   const labelled = labelBody(body, stamp.rules);
   const intent: Intent = {
     ...whole,
-    body: stampBody(labelled, whole.revision),
+    body: stampBody(labelled, whole.revision, manifest.digest),
     expected: live === undefined ? whole.created : expectedOf(whole.created, how, live),
     hash: stamp.digest(canonicalText(labelled)),
   };

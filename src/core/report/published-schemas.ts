@@ -13,6 +13,8 @@ const UNADOPTED_REASONS = [
   "secret",
   "rights",
   "kustomize",
+  "rendered",
+  "encrypted",
   "missing-object",
   "ownership",
   "control-key",

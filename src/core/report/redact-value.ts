@@ -32,11 +32,13 @@ const OPEN_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", 
  * @param place Of which object, and where in it: a path as in `Drift`, empty for the object itself.
  */
 export function redactValue(
-  place: { readonly id: ObjectId; readonly path: string },
+  place: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
   value: Json | undefined,
 ): RedactedValue {
   if (value === undefined) return null;
   const isSecret = place.id.kind === "Secret" && place.id.group === "";
+  // The number of replicas shows in every rollout anyway.
+  if (place.isSensitive === true && place.path !== "/spec/replicas") return redactAgain(SECRET);
   const shown = isSecret ? redactSecret(place.path.split("/").slice(1), value) : value;
   return redactAgain(shown);
 }

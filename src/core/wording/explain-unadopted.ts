@@ -11,6 +11,10 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "RBAC and admission webhooks decide who may do what: reports.pullRequest.includeRights offers them, lockstep adopt --include-rights edits them",
   kustomize:
     "kustomize builds this object: change the base, the overlay or the patch that sets the value",
+  rendered:
+    "a chart or variables produce this object: change the values, the variable or the template",
+  encrypted:
+    "the object holds secret values: edit its file with sops, or change the Secret that provides them",
   "missing-object": "the whole object is gone: delete its manifest to keep it so",
   ownership: "Git and the cluster say the same, only who owns the field differs",
   "control-key":
