@@ -67,7 +67,7 @@ describe("`lockstep demo`", () => {
     const env = { TMPDIR: join(folder, "none") };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-    expect(stderr).toMatch(/^error: .*none: cannot be written; set TMPDIR to a folder that can/);
+    expect(stderr).toMatch(/^error: .*none: not writable; set TMPDIR to a writable folder/);
   });
 });
 

@@ -9,6 +9,8 @@ const TIMEOUT_MS = 50_000;
 export interface LockstepOptions {
   /** The working directory, where `agent.config.yaml` is looked for. */
   readonly folder: string;
+  /** The entry point of another build. */
+  readonly main?: string;
   /** More of the environment; there is only PATH otherwise. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -49,9 +51,9 @@ export async function lockstep(
 
 function spawnLockstep(
   args: readonly string[],
-  { folder, env = {} }: LockstepOptions,
+  { folder, env = {}, main = MAIN }: LockstepOptions,
 ): RunningLockstep {
-  const child = spawn(process.execPath, [MAIN, ...args], {
+  const child = spawn(process.execPath, [main, ...args], {
     cwd: folder,
     env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
     stdio: ["ignore", "pipe", "pipe"],

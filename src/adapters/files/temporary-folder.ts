@@ -31,7 +31,7 @@ async function makeBelow(parent: string, prefix: string): Promise<string> {
     return await mkdtemp(join(parent, prefix));
   } catch (error) {
     if (!(error instanceof Error && "code" in error)) throw error;
-    const what = `${parent}: cannot be written; set TMPDIR to a folder that can`;
+    const what = `${parent}: not writable; set TMPDIR to a writable folder`;
     throw new SourceError("no-work-folder", what, error);
   }
 }

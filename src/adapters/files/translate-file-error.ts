@@ -2,17 +2,17 @@ import { SourceError } from "../../core/source-error.ts";
 
 /** What the system says when a folder cannot be written, whatever the program does. */
 const REASONS: ReadonlyMap<string, string> = new Map([
-  ["EACCES", "it may not be written"],
-  ["EPERM", "it may not be written"],
+  ["EACCES", "permission denied"],
+  ["EPERM", "permission denied"],
   ["EROFS", "it is read-only"],
   ["ENOTDIR", "a part of its path is a file"],
-  ["ELOOP", "a part of its path is a link to itself"],
+  ["ELOOP", "too many levels of symbolic links"],
   ["ENAMETOOLONG", "its path is too long"],
   ["ENOSPC", "the disk is full"],
-  ["EDQUOT", "the quota of the disk is used up"],
-  ["EFBIG", "a file may not become so large"],
-  ["EIO", "the disk does not answer rightly"],
-  ["ESTALE", "the disk of another machine is gone"],
+  ["EDQUOT", "disk quota exceeded"],
+  ["EFBIG", "file too large"],
+  ["EIO", "input/output error"],
+  ["ESTALE", "stale file handle"],
   ["EMFILE", "this process has too many open files"],
   ["ENFILE", "the machine has too many open files"],
 ]);
@@ -25,7 +25,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
 export function translateFileError(error: unknown, folder: string): unknown {
   if (!(error instanceof Error) || !("code" in error)) return error;
   const code = String(error.code);
-  const reason = REASONS.get(code) ?? (isUnmakeable(error) ? "it cannot be made" : undefined);
+  const reason = REASONS.get(code) ?? (isUnmakeable(error) ? "it cannot be created" : undefined);
   if (reason === undefined) return error;
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
 }

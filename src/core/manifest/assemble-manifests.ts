@@ -91,7 +91,7 @@ function withNamespace(
   if (scopeOf(id) === "cluster") {
     const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
     if (id.namespace === "") return { manifest, lints: [] };
-    const what = `${objectKey(manifest.id)} lives in no namespace: ${quoted(id.namespace)} is left out`;
+    const what = `${objectKey(manifest.id)} is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
     return { manifest, lints: [{ where: placeText(written.place), what }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
@@ -131,7 +131,7 @@ function findFaults(manifest: Manifest, ownObjects: ReadonlySet<ObjectKey>): rea
   const faults = [
     ...findDuplicateItems(id, body).map((what) => ({ what, expected: "each item once" })),
     ...marksOf(manifest).map((mark) => ({
-      what: `${mark} is the agent's own mark`,
+      what: `${mark} is reserved for Lockstep`,
       expected: "a manifest without it",
     })),
     ...(ownObjects.has(key) ? [ownFault(id)] : []),
@@ -159,7 +159,7 @@ function marksOf({ body }: Manifest): readonly string[] {
 
 function ownFault(id: ObjectId): { readonly what: string; readonly expected: string } {
   return {
-    what: `this ${id.kind} belongs to the agent itself`,
+    what: `this ${id.kind} is reserved for Lockstep's own state`,
     expected: "another name or namespace",
   };
 }

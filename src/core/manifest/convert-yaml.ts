@@ -141,7 +141,7 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: Walk): Json {
   if (anchored?.value !== undefined) return anchored.value;
   // The name is not repeated: a password that begins with `*` is read as an alias.
   report(walk, alias, {
-    what: `${pathBefore(path)}an alias ${anchored === undefined ? "has no anchor before it" : "stands inside its own anchor"}`,
+    what: `${pathBefore(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
     expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
   });
   return null;
@@ -208,7 +208,7 @@ function mergeSources(value: unknown, at: At): readonly JsonObject[] {
   const maps = sources.filter((source) => isJsonObject(source));
   if (maps.length < sources.length && at.walk.problems.length === known) {
     report(at.walk, at.node, {
-      what: `${pathBefore(at.path)}the merge key names something that is no map`,
+      what: `${pathBefore(at.path)}the value of the merge key is not a map`,
       expected: "a map, or a list of maps",
     });
   }
@@ -224,8 +224,8 @@ function addMerged(
     if (into.merged.has(key)) continue;
     if (into.members.has(key)) {
       report(at.walk, at.node, {
-        what: `${pathBefore(at.path)}the merge key comes after ${shownKey(key, at.path)}, which kubectl would take from the merge`,
-        expected: "the merge key first, so that written keys win",
+        what: `${pathBefore(at.path)}the merge key comes after ${shownKey(key, at.path)}, so kubectl would overwrite it`,
+        expected: "the merge key first, so that explicit keys take precedence",
       });
       continue;
     }
@@ -250,8 +250,8 @@ function keyOf(key: unknown, path: Path | undefined, walk: Walk): string | undef
   const value = isAlias(key) ? aliasValue(key, path, walk) : null;
   if (typeof value === "string") return value;
   report(walk, key, {
-    what: `${pathBefore(path)}a key that is no text`,
-    expected: "a plain or quoted text as key",
+    what: `${pathBefore(path)}a key is not a string`,
+    expected: "a plain or quoted string as the key",
   });
   return undefined;
 }
@@ -261,7 +261,7 @@ function anchoredKey(scalar: PlainScalar): Json {
 }
 
 function unusableKey(scalar: PlainScalar, path: Path | undefined): Omit<ContentProblem, "offset"> {
-  const kind = scalar.kind === "null" ? "null" : "a number without an exact text";
+  const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
   return below(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
 }
 

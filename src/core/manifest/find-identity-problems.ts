@@ -52,7 +52,7 @@ const FIELDS: readonly Field[] = [
 export function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   const metadata = body["metadata"] ?? {};
   if (!isJsonObject(metadata)) {
-    return [{ path: ["metadata"], what: "metadata is no map", expected: "a map with a name" }];
+    return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
   const isGenerated = (metadata["generateName"] ?? "") !== "";
   const fields = FIELDS.flatMap((field) => fieldProblems(field, body));
@@ -60,7 +60,7 @@ export function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   return [
     {
       path: ["metadata", "generateName"],
-      what: "metadata.generateName would make another object on every apply",
+      what: "metadata.generateName would create a new object on every apply",
       expected: "metadata.name",
     },
     // A generated name is why there is none.
@@ -77,7 +77,7 @@ function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
       {
         path,
         what: `${pathText(path)} is missing`,
-        expected: `${form}; a file that is no Kubernetes object belongs in .lockstepignore`,
+        expected: `${form}; if this file is not a manifest, list it in .lockstepignore`,
       },
     ];
   }
@@ -86,8 +86,8 @@ function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
 }
 
 function faultOf(value: Json): string {
-  if (typeof value !== "string") return "is no text: it needs quotes";
-  return value === "" ? "is empty" : `has a wrong form: ${quoted(value)}`;
+  if (typeof value !== "string") return "is not a string: put it in quotes";
+  return value === "" ? "is empty" : `is invalid: ${quoted(value)}`;
 }
 
 function isPathSegment(text: string): boolean {

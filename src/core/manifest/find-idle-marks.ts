@@ -63,7 +63,7 @@ export function findIdleMarks(body: JsonObject): readonly Remark[] {
       .filter((key) => !REFUSED.includes(key))
       .map((key) => ({
         path: [...place.field, key],
-        what: `${place.name} ${quoted(key)} says nothing here${adviceFor(key, place)}`,
+        what: `${place.name} ${quoted(key)} has no effect here${adviceFor(key, place)}`,
       })),
   );
 }

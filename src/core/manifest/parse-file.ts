@@ -100,7 +100,7 @@ function wholeFileProblem({ path, text }: SourceFile): Problem | undefined {
   if (!text.startsWith(LFS_POINTER)) return undefined;
   return {
     where: `${path}:1:1`,
-    what: "a Git LFS pointer stands in place of the file",
+    what: "the file is a Git LFS pointer, which is not supported",
     expected: "the file itself in Git",
   };
 }
@@ -110,7 +110,7 @@ function findForbidden(text: string): YamlProblem | undefined {
   if (found === null) return undefined;
   return {
     ...placeIn(text, found.index),
-    what: "a control character, which YAML does not take",
+    what: "control characters are not allowed in YAML",
     expected: 'an escape such as "\\u0007" in double quotes',
   };
 }

@@ -78,7 +78,7 @@ function parseMended(value: JsonObject, source: ValueSource): ParsedObjects {
   const items = itemsOf(value);
   if (items === undefined) return parseSingle(value, source);
   if (!isJsonList(items)) {
-    return { ...NOTHING, problems: [problemAt(source, ["items"], "items is no list")] };
+    return { ...NOTHING, problems: [problemAt(source, ["items"], "items is not a list")] };
   }
   const parsed = items.map((item, index) => parseItem(item, value, below(source, index)));
   return {
@@ -99,7 +99,7 @@ function itemsOf(value: JsonObject): Json | undefined {
 
 function parseItem(item: Json, list: JsonObject, source: ValueSource): ParsedObjects {
   if (!isJsonObject(item)) {
-    return { ...NOTHING, problems: [problemAt(source, [], "an item of a list is no object")] };
+    return { ...NOTHING, problems: [problemAt(source, [], "a list item is not an object")] };
   }
   return parseObject(withKindOfList(item, list), source);
 }
@@ -121,7 +121,7 @@ function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
     return { ...NOTHING, lints: [{ where: whereOf(source, []), what: exclusion }] };
   }
   if (isLocal(value)) {
-    const what = "the annotation config.kubernetes.io/local-config keeps this object out";
+    const what = "skipped an object annotated with config.kubernetes.io/local-config";
     return { ...NOTHING, lints: [{ where: whereOf(source, []), what }] };
   }
   const encrypted = findCiphertext(value);

@@ -73,7 +73,7 @@ function exactInteger(value: bigint): PlainScalar {
     kind: "refused",
     rounded: Number(value),
     what: "the integer is beyond 2^53 and would lose digits",
-    expected: "a smaller integer, or quotes around it where the field takes text",
+    expected: "a smaller integer, or quotes around it if the field is a string",
   };
 }
 

@@ -33,7 +33,7 @@ function demanded(
   if (scalar.kind === "refused" || want.kinds.includes(scalar.kind)) return scalar;
   return {
     kind: "refused",
-    what: `the value does not fit its tag ${want.tag}`,
+    what: `the value does not match its tag ${want.tag}`,
     expected: `a value that is ${want.tag}, or no tag`,
   };
 }

@@ -209,7 +209,7 @@ function tooLong(start: TextPlace, piecesMax: number): YamlProblem {
   return {
     ...start,
     what: "the document is too long",
-    expected: `at most ${String(piecesMax)} words, marks and line ends`,
+    expected: `at most ${String(piecesMax)} YAML tokens`,
   };
 }
 
@@ -221,7 +221,7 @@ function isForeignDirective(token: CST.Token): boolean {
 function foreignDirective(token: CST.Token, lines: LineCounter): YamlProblem {
   return {
     ...placeOf(lines, token.offset),
-    what: "a directive that kubectl does not take",
+    what: "unsupported YAML directive",
     expected: "no line that begins with `%` before a document",
   };
 }

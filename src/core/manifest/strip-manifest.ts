@@ -70,7 +70,7 @@ const PREFIXES: readonly {
   ...[
     { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
     { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },
-  ].map((each) => ({ ...each, why: "is the agent's own" })),
+  ].map((each) => ({ ...each, why: "is reserved for Lockstep" })),
 ];
 
 /**
@@ -85,11 +85,11 @@ export function stripManifest(body: JsonObject): StrippedManifest {
   const lints = [
     ...fields.map((path) => ({
       path,
-      what: `${pathText(path)} is set by the server and left out`,
+      what: `${pathText(path)} is set by the server and is ignored`,
     })),
     ...marks.map(({ field, key, why }) => ({
       path: [...field, key],
-      what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is left out`,
+      what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
     })),
     ...findIdleMarks(bare),
   ];
@@ -136,7 +136,7 @@ function findMarks(body: JsonObject): readonly Mark[] {
   const inTemplates = findTemplatePlaces(body, []).map((field) => ({
     field,
     prefix: CONTROL_PREFIXES.content,
-    why: "is the agent's own",
+    why: "is reserved for Lockstep",
   }));
   const byPrefix = [...PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
     Object.keys(objectAt(body, ...field) ?? {})
@@ -149,7 +149,7 @@ function findMarks(body: JsonObject): readonly Mark[] {
     ([field, key]): Mark => ({
       field: ["metadata", field],
       key,
-      why: "counts on the live object only",
+      why: "only has an effect on the live object",
     }),
   );
   return [...byPrefix, ...ofLive];
@@ -190,7 +190,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
     .filter(([, value]) => value !== null && typeof value !== "string")
     .map(([key]) => ({
       path: ["stringData", key],
-      what: `${pathText(["stringData", key])} is no text`,
+      what: `${pathText(["stringData", key])} is not a string`,
       expected: "quotes around the value",
     }));
   const lints = Object.keys(written)
@@ -206,7 +206,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
 }
 
 function notMap(field: string): PathNote & { readonly expected: string } {
-  return { path: [field], what: `${field} is no map`, expected: "a map of texts" };
+  return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
 }
 
 /** A key without a value is an empty text to the server. */

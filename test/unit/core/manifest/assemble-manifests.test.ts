@@ -73,7 +73,7 @@ describe("assembleManifests, namespaces", () => {
       object("Namespace", "name: a, namespace: b"),
       [
         'Namespace/a {"name":"a"}',
-        'lint f0.yaml:1:1 Namespace/a lives in no namespace: "b" is left out',
+        'lint f0.yaml:1:1 Namespace/a is cluster-scoped; namespace "b" is ignored',
       ],
     ],
     ["what the cluster serves", object("Served", "name: a"), ['Served/a {"name":"a"}']],
@@ -115,22 +115,22 @@ describe("assembleManifests, problems", () => {
     [
       "a label of an applyset",
       [object("A", "name: a, labels: {applyset.kubernetes.io/part-of: x}")],
-      ["f0.yaml:1:1 A/shop/a: label applyset.kubernetes.io/part-of is the agent's own mark"],
+      ["f0.yaml:1:1 A/shop/a: label applyset.kubernetes.io/part-of is reserved for Lockstep"],
     ],
     [
       "a label of a stack",
       [object("A", "name: a, labels: {lockstep.dev/stack: x}")],
-      ["f0.yaml:1:1 A/shop/a: label lockstep.dev/stack is the agent's own mark"],
+      ["f0.yaml:1:1 A/shop/a: label lockstep.dev/stack is reserved for Lockstep"],
     ],
     [
       "a revision",
       [object("A", "name: a, annotations: {lockstep.dev/revision: x}")],
-      ["f0.yaml:1:1 A/shop/a: annotation lockstep.dev/revision is the agent's own mark"],
+      ["f0.yaml:1:1 A/shop/a: annotation lockstep.dev/revision is reserved for Lockstep"],
     ],
     [
       "an object of the agent",
       [object("ConfigMap", "name: parent, namespace: agent")],
-      ["f0.yaml:1:1 ConfigMap/agent/parent: this ConfigMap belongs to the agent itself"],
+      ["f0.yaml:1:1 ConfigMap/agent/parent: this ConfigMap is reserved for Lockstep's own state"],
     ],
   ])("%s", (_, texts, want) => {
     expect(brief(...texts)).toEqual(want);

@@ -32,32 +32,32 @@ describe("findIdleMarks", () => {
     [
       "a key that is nearly one of ours",
       { metadata: { annotations: { "lockstep.dev/mdoe": "observe" } } },
-      'metadata.annotations: annotation "lockstep.dev/mdoe" says nothing here; did you mean lockstep.dev/mode?',
+      'metadata.annotations: annotation "lockstep.dev/mdoe" has no effect here; did you mean lockstep.dev/mode?',
     ],
     [
       "a key that is far from all of ours",
       { metadata: { labels: { "lockstep.dev/team": "a" } } },
-      'metadata.labels: label "lockstep.dev/team" says nothing here',
+      'metadata.labels: label "lockstep.dev/team" has no effect here',
     ],
     [
       "an annotation that was made a label",
       { metadata: { labels: { "lockstep.dev/mode": "observe" } } },
-      'metadata.labels: label "lockstep.dev/mode" says nothing here; it is expected as annotation',
+      'metadata.labels: label "lockstep.dev/mode" has no effect here; it is expected as annotation',
     ],
     [
       "a label that was made an annotation",
       { metadata: { annotations: WATCHED } },
-      'metadata.annotations: annotation "lockstep.dev/watched-by" says nothing here; it is expected as label',
+      'metadata.annotations: annotation "lockstep.dev/watched-by" has no effect here; it is expected as label',
     ],
     [
       "a version beside the pod template",
       { metadata: { annotations: { "lockstep.dev/version": "1.9" } } },
-      'metadata.annotations: annotation "lockstep.dev/version" says nothing here; it is expected as annotation of the pod template',
+      'metadata.annotations: annotation "lockstep.dev/version" has no effect here; it is expected as annotation of the pod template',
     ],
     [
       "a mode on the pod template",
       { spec: { template: { metadata: { annotations: { "lockstep.dev/mode": "off" } } } } },
-      'spec.template.metadata.annotations: annotation of the pod template "lockstep.dev/mode" says nothing here; it is expected as annotation',
+      'spec.template.metadata.annotations: annotation of the pod template "lockstep.dev/mode" has no effect here; it is expected as annotation',
     ],
   ])("%s", (_, body, is) => {
     expect(told(body)).toEqual([is]);

@@ -27,17 +27,17 @@ describe("parseFile, problems", () => {
     [
       "metadata of another type",
       "apiVersion: v1\nkind: A\nmetadata: []\n",
-      ["f.yaml:3:1 metadata is no map"],
+      ["f.yaml:3:1 metadata is not a map"],
     ],
     [
       "generateName",
       "apiVersion: v1\nkind: A\nmetadata:\n  generateName: a-\n",
-      ["f.yaml:4:3 metadata.generateName would make another object on every apply"],
+      ["f.yaml:4:3 metadata.generateName would create a new object on every apply"],
     ],
     [
       "generateName beside a name",
       `${CONFIG_MAP}  generateName: a-\n`,
-      ["f.yaml:5:3 metadata.generateName would make another object on every apply"],
+      ["f.yaml:5:3 metadata.generateName would create a new object on every apply"],
     ],
     [
       "an empty name",
@@ -47,42 +47,42 @@ describe("parseFile, problems", () => {
     [
       "a number as name",
       "apiVersion: v1\nkind: A\nmetadata: {name: 12}\n",
-      ["f.yaml:3:12 metadata.name is no text: it needs quotes"],
+      ["f.yaml:3:12 metadata.name is not a string: put it in quotes"],
     ],
     [
       "a name with a slash",
       "apiVersion: v1\nkind: A\nmetadata: {name: a/b}\n",
-      ['f.yaml:3:12 metadata.name has a wrong form: "a/b"'],
+      ['f.yaml:3:12 metadata.name is invalid: "a/b"'],
     ],
     [
       "a name with a control character",
       'apiVersion: v1\nkind: A\nmetadata: {name: "a\\e"}\n',
-      ['f.yaml:3:12 metadata.name has a wrong form: "a\\u001b"'],
+      ['f.yaml:3:12 metadata.name is invalid: "a\\u001b"'],
     ],
     [
       "a name of two dots",
       "apiVersion: v1\nkind: A\nmetadata: {name: ..}\n",
-      ['f.yaml:3:12 metadata.name has a wrong form: ".."'],
+      ['f.yaml:3:12 metadata.name is invalid: ".."'],
     ],
     [
       "a namespace that kubectl takes for a boolean",
       `${CONFIG_MAP}  namespace: n\n`,
-      ["f.yaml:5:3 metadata.namespace is no text: it needs quotes"],
+      ["f.yaml:5:3 metadata.namespace is not a string: put it in quotes"],
     ],
     [
       "a wrong namespace",
       `${CONFIG_MAP}  namespace: a/b\n`,
-      ['f.yaml:5:3 metadata.namespace has a wrong form: "a/b"'],
+      ['f.yaml:5:3 metadata.namespace is invalid: "a/b"'],
     ],
     [
       "a wrong apiVersion",
       "apiVersion: a/b/c\nkind: A\nmetadata: {name: a}\n",
-      ['f.yaml:1:1 apiVersion has a wrong form: "a/b/c"'],
+      ['f.yaml:1:1 apiVersion is invalid: "a/b/c"'],
     ],
     [
       "a wrong kind",
       "apiVersion: v1\nkind: A/B\nmetadata: {name: a}\n",
-      ['f.yaml:2:1 kind has a wrong form: "A/B"'],
+      ['f.yaml:2:1 kind is invalid: "A/B"'],
     ],
     [
       "a duplicate key",
@@ -106,19 +106,19 @@ describe("parseFile, problems", () => {
       "a merge conflict",
       `<<<<<<< HEAD\n${CONFIG_MAP}=======\n`,
       [
-        "f.yaml:1:1 not valid YAML: a key over more than one line",
+        "f.yaml:1:1 not valid YAML: a key spans several lines",
         "f.yaml:6:1 not valid YAML: a missing quote, bracket, comma, colon or space",
       ],
     ],
     [
       "a Git LFS pointer",
       "version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 1\n",
-      ["f.yaml:1:1 a Git LFS pointer stands in place of the file"],
+      ["f.yaml:1:1 the file is a Git LFS pointer, which is not supported"],
     ],
     [
       "a raw control character",
       `${CONFIG_MAP}x: a\u0007\n`,
-      ["f.yaml:5:5 a control character, which YAML does not take"],
+      ["f.yaml:5:5 control characters are not allowed in YAML"],
     ],
     [
       "a document over 4 MiB",

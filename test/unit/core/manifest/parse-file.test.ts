@@ -71,12 +71,12 @@ describe("parseFile, objects", () => {
     [
       "items that are no list",
       "{apiVersion: v1, kind: List, items: {}}",
-      ["f.yaml:1:30 items is no list"],
+      ["f.yaml:1:30 items is not a list"],
     ],
     [
       "an item that is no object",
       "apiVersion: v1\nkind: List\nitems:\n- 1\n",
-      ["f.yaml:4:3 an item of a list is no object"],
+      ["f.yaml:4:3 a list item is not an object"],
     ],
     [
       "a broken item",
@@ -127,8 +127,8 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
       "a: 1\n---\nb: [\n",
       "f.yaml:4:1 not valid YAML: wrong indentation",
     ],
-    ["a control character", "a: b\u0007\n", "f.yaml:1:5 a control character, which YAML does not"],
-    ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 a directive that kubectl does not take"],
+    ["a control character", "a: b\u0007\n", "f.yaml:1:5 control characters are not allowed"],
+    ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 unsupported YAML directive"],
   ])("%s that mentions no object, with why it does not parse", (_, text, want) => {
     const [told = "", ...others] = leftOut(text);
     expect([told.slice(0, want.length), ...others]).toEqual([want]);
@@ -148,7 +148,7 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
   test("config.kubernetes.io/local-config keeps an object out", () => {
     const text = `${CONFIG_MAP}  annotations: {config.kubernetes.io/local-config: "true"}\n`;
     expect(brief(text)).toEqual([
-      "lint f.yaml:1:1 the annotation config.kubernetes.io/local-config keeps this object out",
+      "lint f.yaml:1:1 skipped an object annotated with config.kubernetes.io/local-config",
     ]);
   });
 });
@@ -158,15 +158,15 @@ describe("parseFile strips", () => {
     const text = `${CONFIG_MAP}  creationTimestamp: null\n  uid: x\nstatus: {}\n`;
     expect(brief(text)).toEqual([
       "ConfigMap/a at 1:1",
-      "lint f.yaml:7:1 status is set by the server and left out",
-      "lint f.yaml:5:3 metadata.creationTimestamp is set by the server and left out",
-      "lint f.yaml:6:3 metadata.uid is set by the server and left out",
+      "lint f.yaml:7:1 status is set by the server and is ignored",
+      "lint f.yaml:5:3 metadata.creationTimestamp is set by the server and is ignored",
+      "lint f.yaml:6:3 metadata.uid is set by the server and is ignored",
     ]);
     expect(bodyOf(text)).toBe('[{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}]');
   });
 
   test("a Secret's text that is a number is a problem without its value", () => {
     const text = "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData:\n  pin: 4711\n";
-    expect(brief(text)).toEqual(["f.yaml:5:3 stringData.pin is no text"]);
+    expect(brief(text)).toEqual(["f.yaml:5:3 stringData.pin is not a string"]);
   });
 });

@@ -90,7 +90,7 @@ describe("a Secret's value is in no text about its file", () => {
     const parsed = parseFile({ path: "f.yaml", text: `${HEAD}stringData: {k: ${value}}\n` });
     const [problem] = parsed.ok ? [] : parsed.problems;
     expect(problem?.where).toMatch(/^f\.yaml:5:\d+$/);
-    expect(problem?.what).toMatch(/^stringData\.k: an? /);
+    expect(problem?.what).toMatch(/^stringData\.k: (an?|unknown) /);
     expect(problem?.expected).toBe(expected);
   });
 
@@ -100,7 +100,7 @@ describe("a Secret's value is in no text about its file", () => {
     expect(parsed.ok ? [] : parsed.problems.map(({ what }) => what)).toEqual([
       "stringData.k: a key is written twice",
       'stringData: key "j" is written twice',
-      "stringData.k is no text",
+      "stringData.k is not a string",
     ]);
   });
 });

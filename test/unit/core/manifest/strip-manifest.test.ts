@@ -15,7 +15,7 @@ function brief(body: JsonObject): string {
 describe("stripManifest", () => {
   test.each<[string, JsonObject, string]>([
     ["nothing to strip", { metadata: { name: "a" } }, '{"metadata":{"name":"a"}}'],
-    ["status", { status: { a: 1 } }, "{} | status: status is set by the server and left out"],
+    ["status", { status: { a: 1 } }, "{} | status: status is set by the server and is ignored"],
     [
       "all of the server's metadata",
       {
@@ -37,7 +37,7 @@ describe("stripManifest", () => {
         "managedFields",
         "selfLink",
       ]
-        .map((key) => `metadata.${key}: metadata.${key} is set by the server and left out`)
+        .map((key) => `metadata.${key}: metadata.${key} is set by the server and is ignored`)
         .join(" | ")}`,
     ],
     [
@@ -64,7 +64,7 @@ describe("stripManifest", () => {
       ]
         .map(
           ([field, word, key]) =>
-            `metadata.${field}.lockstep.dev/${key}: ${word} "lockstep.dev/${key}" counts on the live object only and is left out`,
+            `metadata.${field}.lockstep.dev/${key}: ${word} "lockstep.dev/${key}" only has an effect on the live object and is ignored`,
         )
         .join(" | ")}`,
     ],
@@ -87,21 +87,21 @@ describe("stripManifest", () => {
       ]
         .map(
           (place) =>
-            `${place}.metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" is the agent's own and is left out`,
+            `${place}.metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" is reserved for Lockstep and is ignored`,
         )
         .join(
           " | ",
-        )} | metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" says nothing here`,
+        )} | metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" has no effect here`,
     ],
     [
       "a build tool's annotation",
       { metadata: { annotations: { "internal.config.kubernetes.io/index": "0", keep: "x" } } },
-      '{"metadata":{"annotations":{"keep":"x"}}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is left out',
+      '{"metadata":{"annotations":{"keep":"x"}}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is ignored',
     ],
     [
       "annotations that become empty",
       { metadata: { annotations: { "internal.config.kubernetes.io/index": "0" } } },
-      '{"metadata":{}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is left out',
+      '{"metadata":{}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is ignored',
     ],
     [
       "annotations that were empty stay",
@@ -124,11 +124,15 @@ describe("stripManifest", () => {
       { data: { a: "eA==", b: "eQ==" }, stringData: { a: "hi" } },
       '{"data":{"a":"aGk=","b":"eQ=="}} | stringData.a: key "a" is in data and in stringData: stringData wins',
     ],
-    ["stringData of another type", { stringData: ["a"] }, "{} | stringData: stringData is no map"],
+    [
+      "stringData of another type",
+      { stringData: ["a"] },
+      "{} | stringData: stringData is not a map",
+    ],
     [
       "data of another type",
       { data: [], stringData: { a: "b" } },
-      '{"data":[]} | data: data is no map',
+      '{"data":[]} | data: data is not a map',
     ],
     [
       "another group's Secret keeps its stringData",
