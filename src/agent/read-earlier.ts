@@ -23,7 +23,11 @@ export async function readEarlier(
     if (!(error instanceof SourceError)) throw error;
     const answer = error.retry === "after-wait" ? "unreachable" : "lost";
     const { name } = stack.setup.config;
-    stack.setup.ports.log.warn(explainLostCommit(commit, answer), {
+    const message =
+      error.code === "unverified-commit"
+        ? `ignoring the revision annotation of live objects: ${error.message}`
+        : explainLostCommit(commit, answer);
+    stack.setup.ports.log.warn(message, {
       stack: name,
       code: error.code,
     });

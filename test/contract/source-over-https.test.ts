@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { appendFile, chmod, readdir, truncate } from "node:fs/promises";
+import { appendFile, chmod, readdir, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commitFiles, git } from "../support/git-repository.ts";
@@ -42,6 +42,33 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     expect(await source.findTip()).toBe(two);
     // Over the limit it would have cloned anew, with two more requests.
     expect(world.server.requests).toHaveLength(4);
+  });
+
+  test("merging a branch older than the clone does not bring in a large deleted file", async () => {
+    const { folder, url } = await world.makeRepository();
+    await commitFiles(folder, { files: { big: randomText(7_000_000, 0) } });
+    const fork = await commitFiles(folder, { files: { big: null, a: "1" } });
+    const cloned = await commitFiles(folder, { files: { a: "2" } });
+    const workDir = join(world.root, "merged");
+    const source = world.openSource(url, { workDir });
+    await source.findTip();
+    await commitFiles(folder, { branch: "topic", from: fork, files: { a: "3" } });
+    const merge = await git(folder, [
+      "commit-tree",
+      "-mMerge",
+      "-pmain",
+      "-ptopic",
+      "topic^{tree}",
+    ]);
+    const tip = await commitFiles(folder, { from: merge.trim(), files: { b: "1" } });
+    expect(await textAt(source, await source.findTip(), "a")).toBe("3");
+    // The agent compares each new commit with the one before, which also fetches history.
+    await source.relate(cloned, tip);
+    const files = await readdir(workDir, { recursive: true });
+    const sizes = await Promise.all(
+      files.map(async (file) => (await stat(join(workDir, file))).size),
+    );
+    expect(Math.max(...sizes)).toBeLessThan(100_000);
   });
 
   test("a rewritten branch that would bring all history is cloned anew, shallow", async () => {
@@ -216,14 +243,14 @@ describe("a source behind https", { timeout: 60_000 }, () => {
 
   test.each([
     { url: "ssh://localhost", message: /invalid SSH URL/ },
-    { url: "git://example.com/shop.git", message: /git:\/\/ is not read/ },
-    { url: "file:///srv/shop.git", message: /file:\/\/ is not read/ },
-    { url: "http://example.com/shop.git", message: /plain http is read on loopback only/ },
+    { url: "git://example.com/shop.git", message: /git:\/\/ is not supported/ },
+    { url: "file:///srv/shop.git", message: /file:\/\/ is not supported/ },
+    { url: "http://example.com/shop.git", message: /plain HTTP is only allowed on loopback/ },
     {
       url: "https://bot:hunter2@example.com/shop.git",
       message: /^https:\/\/\*\*\*@example.com\/shop.git: credentials/,
     },
-    { url: "https://", message: /not a URL/ },
+    { url: "https://", message: /invalid URL/ },
   ])("$url is unsupported, with what to write instead", ({ url, message }) => {
     expect(() => world.openSource(url)).toThrow(message);
     expect(() => world.openSource(url)).toThrow(expect.objectContaining({ code: "unsupported" }));

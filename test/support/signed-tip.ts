@@ -1,0 +1,20 @@
+import { git } from "./git-repository.ts";
+
+/** Replaces the tip of main with a copy that Git signs. `settings` are Git's, such as `gpg.format=ssh`. */
+export async function signTip(
+  repository: string,
+  key: string,
+  settings = ["gpg.format=ssh"],
+): Promise<string> {
+  const parents = (await git(repository, ["rev-parse", "main^@"])).match(/\w+/g) ?? [];
+  const signed = await git(repository, [
+    ...settings.flatMap((setting) => ["-c", setting]),
+    "commit-tree",
+    `--gpg-sign=${key}`,
+    "-mSigned ✓",
+    ...parents.flatMap((parent) => ["-p", parent]),
+    "main^{tree}",
+  ]);
+  await git(repository, ["update-ref", "refs/heads/main", signed.trim()]);
+  return signed.trim();
+}
