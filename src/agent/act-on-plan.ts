@@ -7,6 +7,7 @@ import type { StepResult } from "../core/plan/summarize-pass.ts";
 import { executeAnswers } from "./execute-answers.ts";
 import { executeDeletes } from "./execute-deletes.ts";
 import { executePlan, type StepOutcome } from "./execute-plan.ts";
+import { recordHooks } from "./hook-record.ts";
 import { mayWrite } from "./may-write.ts";
 import { warnOfRewrite } from "./refresh-source.ts";
 import type { Stack } from "./stack.ts";
@@ -38,6 +39,7 @@ export async function actOnPlan(stack: Stack, plan: Plan, desired: Desired): Pro
   await warnOfRewrite(stack);
   await readStackParent(stack);
   if (!mayWrite(stack)) return NOT_ACTED;
+  const isRecorded = await recordHooks(stack, plan, isCurrent(stack, plan));
   const { concurrency, ports } = stack.setup;
   const hasWrites = plan.objects.some(({ step }) => step !== undefined);
   if (!hasWrites && !hasOthers(plan)) return NOT_ACTED;
@@ -48,7 +50,7 @@ export async function actOnPlan(stack: Stack, plan: Plan, desired: Desired): Pro
   const options = {
     cluster: ports.cluster,
     concurrency,
-    mayWrite: () => mayWrite(stack) && isCurrent(stack, plan),
+    mayWrite: () => isRecorded && mayWrite(stack) && isCurrent(stack, plan),
   };
   const writes = await executePlan(plan, options);
   const answers = await executeAnswers(plan, writes, options);

@@ -20,6 +20,7 @@ import { answerOutside, forgetOutside, readOutside } from "./ask-outside.ts";
 import { findSiblings } from "./find-siblings.ts";
 import { findSuspension } from "./find-suspension.ts";
 import { rememberSource } from "./follow-sources.ts";
+import { readHookRecord } from "./hook-record.ts";
 import { mayWrite } from "./may-write.ts";
 import { observeStack } from "./observe-stack.ts";
 import { readEarlier } from "./read-earlier.ts";
@@ -73,6 +74,7 @@ export async function decidePass(
     isSuspended: findSuspension(stack) !== undefined,
     ...findSiblings(stack, observed.members, desired),
     confirmedPrune: await findConfirmedPrune(stack, desired),
+    hooks: await readHookRecord(stack),
     readings: observed.readings,
     external: readOutside(stack),
     dependents: new Map(),

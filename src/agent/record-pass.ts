@@ -68,6 +68,7 @@ async function recordParent(stack: Stack, plan: Plan | undefined): Promise<void>
     status: renderStatusText(stack.status),
     confirmedPrune: stillConfirmed(stack, content),
     suspension: content.suspension,
+    hooks: content.hooks,
     endedJobs: plan === undefined ? content.endedJobs : findEnds(stack),
     ...(plan === undefined ? textsOf(content) : fightTexts(stack)),
     ...deskTexts(stack),
@@ -84,6 +85,7 @@ async function recordParent(stack: Stack, plan: Plan | undefined): Promise<void>
   }
   const isWritten = await writeParent(stack, (newest) => ({
     ...present,
+    hooks: newest.hooks,
     // What people say in the parent is theirs, also when it came while this was decided.
     suspension: newest.suspension,
     confirmedPrune: stillConfirmed(stack, newest),

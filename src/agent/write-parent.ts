@@ -99,7 +99,7 @@ export async function writeParent(stack: Stack, change: ParentChange): Promise<b
 }
 
 /** What is kept as text whose equality says all. */
-const TEXTS = ["fights", "restarts", "offers", "queue"] as const;
+const TEXTS = ["fights", "restarts", "offers", "queue", "hooks"] as const;
 
 /** Whether the parent would be written for nothing. */
 export function isSameParent(a: StackParent, b: StackParent): boolean {

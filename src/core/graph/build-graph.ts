@@ -1,3 +1,4 @@
+import { findHookEdges, orderHooks } from "../hooks/order.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import type { Problem } from "../problem.ts";
 import { resolveCatalogue } from "./association-catalogue.ts";
@@ -9,6 +10,7 @@ import { findUnversioned } from "./find-unversioned.ts";
 import { findWordFaults } from "./find-word-faults.ts";
 import { type GraphInput, indexManifests } from "./graph-input.ts";
 import { groupBy } from "./group-by.ts";
+import { mergeEdges } from "./merge-edges.ts";
 import type { ObjectProblem } from "./object-problem.ts";
 import type { ObjectSet } from "./object-set.ts";
 
@@ -18,7 +20,7 @@ import type { ObjectSet } from "./object-set.ts";
  */
 export function buildGraph(input: GraphInput): Graph {
   const set = indexManifests(input);
-  const { edges, problems, lints } = findEdges(set, resolveCatalogue(input.associations));
+  const { edges, problems, ...rest } = findAllEdges(set, input);
   const order = orderOf([...set.byKey.keys()], edges);
   const { tiers, knots } = order;
   return {
@@ -31,7 +33,31 @@ export function buildGraph(input: GraphInput): Graph {
       ...findWordFaults(set),
       ...knots.flatMap((knot) => problemsOf(knot, set)),
     ]),
-    lints,
+    ...rest,
+  };
+}
+
+/** Hooks and what they need take no part in sync waves, so a first round without waves finds those objects. */
+function findAllEdges(
+  set: ObjectSet,
+  { manifests, associations }: GraphInput,
+): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
+  const catalogue = resolveCatalogue(associations);
+  const hookKeys = manifests
+    .filter(({ hook }) => hook !== undefined)
+    .map(({ id }) => objectKey(id));
+  if (hookKeys.length === 0) return findEdges(set, catalogue);
+  const keys = [...set.byKey.keys()];
+  const { early } = orderHooks(
+    manifests,
+    findEdges({ ...set, outsideWaves: new Set(keys) }, catalogue).edges,
+  );
+  const found = findEdges({ ...set, outsideWaves: new Set([...hookKeys, ...early]) }, catalogue);
+  const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
+  return {
+    ...found,
+    hooks,
+    edges: mergeEdges([...hooks.edges, ...findHookEdges(hooks, () => true)]),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { HookOrder } from "../hooks/order.ts";
 import type { Lint } from "../manifest/manifest.ts";
 import type { ObjectId, ObjectKey } from "../object/object-id.ts";
 import type { Problem } from "../problem.ts";
@@ -42,6 +43,8 @@ export interface Graph {
   /** Objects that may not be written: malformed references and annotations, members of a cycle. With their own problems only; the planner holds what depends on them. */
   readonly refused: ReadonlyMap<ObjectKey, readonly Problem[]>;
   readonly lints: readonly Lint[];
+  /** Present if the set has hooks. */
+  readonly hooks?: HookOrder;
 }
 
 export interface Cycle {

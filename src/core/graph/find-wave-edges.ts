@@ -32,11 +32,13 @@ interface FoundWaves {
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
-export function findWaveEdges(set: ObjectSet): FoundWaves {
-  const read = set.objects.map((object) => ({ object, ...readWave(object) }));
-  const problems = read.flatMap(({ object, problems: own }) =>
+export function findWaveEdges(whole: ObjectSet): FoundWaves {
+  const all = whole.objects.map((object) => ({ object, ...readWave(object) }));
+  const problems = all.flatMap(({ object, problems: own }) =>
     own.map((problem) => ({ object, problem })),
   );
+  const read = all.filter(({ object }) => whole.outsideWaves?.has(objectKey(object.id)) !== true);
+  const set = { ...whole, objects: read.map(({ object }) => object) };
   const writers = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
   if (writers.length === 0) return { edges: [], waves: new Map(), problems, lints: [] };
   const written = new Map(read.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]));
@@ -49,7 +51,10 @@ export function findWaveEdges(set: ObjectSet): FoundWaves {
     edges: isBounded ? edgesBetween(groups) : [],
     waves,
     problems: isBounded ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
-    lints: groups.length > 1 ? findOverruled(writers, { written, waves }) : writers.map(idleWave),
+    lints:
+      groups.length > 1 || read.length < all.length
+        ? findOverruled(writers, { written, waves })
+        : writers.map(idleWave),
   };
 }
 

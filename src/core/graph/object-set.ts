@@ -8,6 +8,8 @@ import { indexLabels, type LabelIndex } from "./label-index.ts";
 
 /** The objects that Git wants, found by id, by kind and by label, so that no source of edges compares all with all. */
 export interface ObjectSet {
+  /** Objects that sync waves leave out, because hooks determine their order. */
+  readonly outsideWaves?: ReadonlySet<ObjectKey>;
   /** Sorted by key. */
   readonly objects: readonly GraphObject[];
   readonly byKey: ReadonlyMap<ObjectKey, GraphObject>;

@@ -1,26 +1,109 @@
 import { type JsonObject, textAt } from "../object/json.ts";
-import { annotationOf } from "../object/live-object.ts";
+import { annotationOf, idOf } from "../object/live-object.ts";
+import { kindKey, type ObjectKey } from "../object/object-id.ts";
+
+export type Occasion = "install" | "upgrade";
+
+/** What the hook annotations of an object say about one phase. */
+export interface Hook {
+  readonly tool: "helm" | "argo";
+  readonly phase: "pre" | "sync" | "post";
+  readonly occasions: readonly Occasion[];
+  readonly weight: number;
+  /** A task runs to completion. Any other hook is a support object, such as a ServiceAccount. */
+  readonly isTask: boolean;
+  readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
+  /** The key under which Git has the object, if the hook was given another name. */
+  readonly writtenAs?: ObjectKey;
+}
 
 const ARGO_HOOK = "argocd.argoproj.io/hook";
 const HELM_HOOK = "helm.sh/hook";
+const WAVE = "argocd.argoproj.io/sync-wave";
 
-const SYNC_EVENTS: ReadonlySet<string> = new Set([
-  "presync",
-  "sync",
-  "postsync",
-  "pre-install",
-  "pre-upgrade",
-  "post-install",
-  "post-upgrade",
-  "crd-install",
-]);
+const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 
-/** Why an object is left out of every sync, such as `helm.sh/hook: test`. */
+/**
+ * The events of each phase, in lower case.
+ *
+ * @see https://helm.sh/docs/topics/charts_hooks/
+ * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
+ */
+const PHASES = [
+  { phase: "pre", install: ["presync", "pre-install"], upgrade: ["presync", "pre-upgrade"] },
+  { phase: "sync", install: ["sync"], upgrade: ["sync"] },
+  { phase: "post", install: ["postsync", "post-install"], upgrade: ["postsync", "post-upgrade"] },
+] as const;
+
+const OTHER_EVENT = /^(?:test(?:-success|-failure)?|(?:pre|post)-?(?:delete|rollback)|syncfail)$/;
+
+/** One entry for each phase in which the object is a hook, earliest first. */
+export function readHooks(body: JsonObject): readonly Hook[] {
+  const events = eventsOf(body);
+  if (events.length === 0) return [];
+  const policies = [ARGO_HOOK, HELM_HOOK]
+    .flatMap((key) => wordsOf(body, `${key}-delete-policy`))
+    .map((word) => word.replaceAll("-", ""));
+  const common = {
+    tool: hookKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
+    weight: integerOf(body, WAVE) ?? integerOf(body, `${HELM_HOOK}-weight`) ?? 0,
+    isTask: TASK_KINDS.has(kindKey(idOf(body))),
+    deleteWhen: {
+      complete: policies.includes("hooksucceeded"),
+      failed: policies.includes("hookfailed"),
+    },
+  } as const;
+  return PHASES.flatMap((entry) => {
+    const occasions = (["install", "upgrade"] as const).filter((occasion) =>
+      entry[occasion].some((event) => events.includes(event)),
+    );
+    return occasions.length === 0 ? [] : [{ ...common, phase: entry.phase, occasions }];
+  });
+}
+
+export function isHookTask(body: JsonObject): boolean {
+  return readHooks(body).some(({ isTask }) => isTask);
+}
+
+export function waveOf(body: JsonObject): number {
+  return integerOf(body, WAVE) ?? 0;
+}
+
+/** Whether Argo CD's `Skip` asks that the object is neither applied nor pruned. */
+export function isSkipHook(body: JsonObject): boolean {
+  return eventsOf(body).includes("skip");
+}
+
+/** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
 export function findExclusion(body: JsonObject): string | undefined {
-  const key = [ARGO_HOOK, HELM_HOOK].find((each) => (annotationOf(body, each) ?? "") !== "");
-  if (key === undefined) return undefined;
-  const text = annotationOf(body, key) ?? "";
-  const isForSync = text.split(",").some((each) => SYNC_EVENTS.has(each.trim().toLowerCase()));
-  const name = `${textAt(body, "kind")} ${textAt(body, "metadata", "name")}`;
-  return isForSync ? undefined : `${name} is not applied: "${key}: ${text}" is not part of a sync`;
+  const isOther = eventsOf(body).some((event) => OTHER_EVENT.test(event));
+  return isOther && readHooks(body).length === 0 ? describeExclusion(body) : undefined;
+}
+
+export function describeExclusion(body: JsonObject): string {
+  const key = hookKeyOf(body);
+  const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
+  return `${idOf(body).kind} ${name} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
+}
+
+/** The events that the object names. Helm 2's `crd-install` marks an ordinary object. */
+export function eventsOf(body: JsonObject): readonly string[] {
+  return wordsOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
+}
+
+function hookKeyOf(body: JsonObject): string {
+  return (annotationOf(body, ARGO_HOOK) ?? "") === "" ? HELM_HOOK : ARGO_HOOK;
+}
+
+function wordsOf(body: JsonObject, key: string): readonly string[] {
+  return (
+    annotationOf(body, key)
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? []
+  );
+}
+
+function integerOf(body: JsonObject, key: string): number | undefined {
+  const text = annotationOf(body, key)?.trim() ?? "";
+  return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined;
 }

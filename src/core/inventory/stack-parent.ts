@@ -27,6 +27,8 @@ export interface StackParent {
   readonly queue: string;
   /** How often sources restarted workloads, in the same form. */
   readonly restarts: string;
+  /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
+  readonly hooks: string;
 }
 
 /** The stack's parent object as read from the server. */
@@ -46,6 +48,7 @@ export const EMPTY_PARENT: StackParent = {
   offers: "",
   queue: "",
   restarts: "",
+  hooks: "",
 };
 
 /** Label that names the stack on its parent, for `kubectl get configmap -l`. */
@@ -88,6 +91,7 @@ export function renderParent(
       ...(parent.endedJobs.size === 0 ? {} : { endedJobs: renderEnds(parent.endedJobs) }),
       ...(parent.fights === "" ? {} : { fights: parent.fights }),
       ...(parent.offers === "" ? {} : { offers: parent.offers }),
+      ...(parent.hooks === "" ? {} : { hooks: parent.hooks }),
       ...(parent.queue === "" ? {} : { queue: parent.queue }),
       ...(parent.restarts === "" ? {} : { restarts: parent.restarts }),
     },
@@ -108,6 +112,7 @@ export function readParent(live: JsonObject): StackParent {
     endedJobs: readEnds(textAt(objectAt(live, "data"), "endedJobs") ?? ""),
     fights: textAt(objectAt(live, "data"), "fights") ?? "",
     offers: textAt(objectAt(live, "data"), "offers") ?? "",
+    hooks: textAt(objectAt(live, "data"), "hooks") ?? "",
     queue: textAt(objectAt(live, "data"), "queue") ?? "",
     restarts: textAt(objectAt(live, "data"), "restarts") ?? "",
   };

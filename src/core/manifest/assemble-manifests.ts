@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../control-keys.ts";
+import { expandHooks } from "../hooks/expansion.ts";
 import { isJsonObject, objectAt, textAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
@@ -24,6 +25,7 @@ export interface AssembleOptions {
 
 /** The manifests of a revision, sorted by object key, keys unique. */
 interface AssembledManifests {
+  readonly skipped: ReadonlySet<ObjectKey>;
   readonly manifests: readonly Manifest[];
   readonly lints: readonly Lint[];
 }
@@ -54,15 +56,20 @@ export function assembleManifests(
   const placed = written
     .toSorted((a, b) => comparePlaces(a.place, b.place))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
-  const manifests = placed.map(({ manifest }) => manifest);
+  const { manifests, skipped, ...hooks } = expandHooks(placed.map(({ manifest }) => manifest));
   const problems = [
+    ...hooks.problems,
     ...findTwins(manifests),
     ...manifests.flatMap((manifest) => findFaults(manifest, options.ownObjects)),
   ];
   if (problems.length > 0) return { ok: false, problems, rest: firstOfEach(manifests) };
   return {
     ok: true,
-    value: { manifests: sortedByKey(manifests), lints: placed.flatMap(({ lints }) => lints) },
+    value: {
+      manifests: sortedByKey(manifests),
+      skipped,
+      lints: [...placed, hooks].flatMap(({ lints }) => lints),
+    },
   };
 }
 

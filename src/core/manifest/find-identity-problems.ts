@@ -1,3 +1,4 @@
+import { eventsOf } from "../hooks/annotations.ts";
 import { isJsonObject, type Json, type JsonObject, type Step, valueAt } from "../object/json.ts";
 import { pathText } from "./path-text.ts";
 import { quoted } from "./quoted.ts";
@@ -57,6 +58,12 @@ export function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   const isGenerated = (metadata["generateName"] ?? "") !== "";
   const fields = FIELDS.flatMap((field) => fieldProblems(field, body));
   if (!isGenerated) return fields;
+  if (eventsOf(body).length > 0) {
+    const name = metadata["name"] ?? metadata["generateName"] ?? null;
+    return FIELDS.flatMap((field) =>
+      fieldProblems(field, { ...body, metadata: { ...metadata, name } }),
+    );
+  }
   return [
     {
       path: ["metadata", "generateName"],

@@ -1,3 +1,4 @@
+import type { Hook } from "../hooks/annotations.ts";
 import type { GeneratedField } from "../inputs/generated-fields.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
@@ -30,6 +31,7 @@ export interface Manifest {
   /** As written, minus what is stripped, with `metadata.namespace` filled in for namespaced kinds. */
   readonly body: JsonObject;
   readonly place: ManifestPlace;
+  readonly hook?: Hook;
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
   /** Set with `rendering`: identifies the content. It is the same for every render, and reveals no secret. */

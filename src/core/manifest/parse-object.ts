@@ -140,7 +140,7 @@ function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
     group: groupOf(apiVersion),
     kind: textAt(value, "kind") ?? "",
     namespace: textAt(value, "metadata", "namespace") ?? "",
-    name: textAt(value, "metadata", "name") ?? "",
+    name: textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "",
   };
   const place = { file: source.file, ...source.placeOf([]) };
   return {

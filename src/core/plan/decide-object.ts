@@ -222,7 +222,7 @@ function isToGoBackFirst({ item, drift }: WriteQuestion): boolean {
 }
 
 /** A refused write is not tried again before its time, unless the intent changed. */
-function findBackOff(
+export function findBackOff(
   item: ObjectCase,
   write: IntendedWrite,
   world: World,

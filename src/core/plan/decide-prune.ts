@@ -1,4 +1,6 @@
 import { groupBy } from "../graph/group-by.ts";
+import { isHookTask } from "../hooks/annotations.ts";
+import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { type JsonObject, listAt, textAt } from "../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../object/live-object.ts";
 import { kindKey, type ObjectKey, type ObjectRef } from "../object/object-id.ts";
@@ -65,7 +67,7 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
       );
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
-    stop: findStop(world) ?? dependents.problem,
+    stop: findStop(world) ?? dependents.problem ?? findHookHold(world),
     unsettled: once(() => findUnsettled(world, byKey)),
     brake: findBrake(going, world),
   };
@@ -98,7 +100,10 @@ function findOrphans(world: World): readonly Orphan[] {
 }
 
 function findBrake(going: readonly Orphan[], { look }: World): string | undefined {
-  return findPruneBrake(going.filter(({ object }) => !isTerminating(object)).length, look);
+  return findPruneBrake(
+    going.filter(({ object }) => !isTerminating(object) && !isHookTask(object)).length,
+    look,
+  );
 }
 
 /** Where something is not known. */
@@ -165,6 +170,7 @@ function findBefore(key: ObjectKey, { keys }: OrphanKnot, scene: PruneScene): re
 function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
   const { stop, brake, unsettled, world } = scene;
   if (stop !== undefined) return { reason: stop };
+  if (findActiveTask(key, world) !== undefined) return { reason: "the hook is still running" };
   if (brake !== undefined) {
     askOnce(ref, world);
     return { reason: brake, confirm: world.look.desired.revision };

@@ -1,4 +1,5 @@
 import type { SeenEdit } from "../drift/seen-edits.ts";
+import type { HookProgress } from "../hooks/rollout.ts";
 import { appliedDigestOf } from "../inputs/render-digest.ts";
 import { isMember } from "../inventory/is-member.ts";
 import type { Manifest } from "../manifest/manifest.ts";
@@ -39,6 +40,7 @@ export interface ObjectCase {
   readonly ref: ObjectRef;
   readonly manifest: Manifest;
   readonly tier: number;
+  readonly hook?: HookProgress;
   readonly mode: ChosenMode;
   readonly skipping: SkipFinding;
   /** Somebody asks on the live object that it is reverted once. */

@@ -4,6 +4,7 @@ import { findEdges } from "../graph/find-edges.ts";
 import type { GraphObject } from "../graph/graph-object.ts";
 import { groupBy } from "../graph/group-by.ts";
 import { indexObjects } from "../graph/object-set.ts";
+import { isFinishedTask } from "../hooks/task.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
@@ -118,7 +119,7 @@ function dependentsOf(
 
 function liveObjects({ look }: World): readonly GraphObject[] {
   return [...look.sightings.values()].flatMap((sighting) =>
-    sighting.kind === "present"
+    sighting.kind === "present" && !isFinishedTask(sighting.object)
       ? [graphObject(withoutForeignOrder(sighting.object, look.rules))]
       : [],
   );

@@ -93,6 +93,8 @@ export interface Desired {
   /** Sorted by object key; ids unique. */
   readonly manifests: readonly Manifest[];
   readonly graph: Graph;
+  /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
+  readonly skipped?: ReadonlySet<ObjectKey>;
 }
 
 /** Everything that a decision may know. A pass asks for what is missing (`Question`) and decides again. */
@@ -101,6 +103,8 @@ export interface Look {
   readonly rules: StackRules;
   readonly digest: Digest;
   readonly desired: Desired;
+  /** From the state ConfigMap: the recorded hook runs, and the value of the retry annotation. */
+  readonly hooks?: { readonly state: string; readonly retry: string | undefined };
   /** Objects in Git, members of the stack, and targets outside it; a missing key means "not looked at yet". */
   readonly sightings: ReadonlyMap<ObjectKey, Sighting>;
   /** How Jobs were when they were deleted, as far as that was seen. */

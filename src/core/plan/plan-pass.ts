@@ -1,3 +1,5 @@
+import { planHookDeletes } from "../hooks/cleanup.ts";
+import { decideHook } from "../hooks/decision.ts";
 import { objectKey } from "../object/object-id.ts";
 import { compareText } from "../ownership/compare-text.ts";
 import { describeUnlisted } from "../released/describe-release.ts";
@@ -33,7 +35,7 @@ export function planPass(look: Look): Plan {
   }
   const isSeen = world.questions.size === 0;
   const objects = isSeen ? inOrder(world).map((item) => decideNext(item, world)) : [];
-  const orphans = isSeen ? decidePrune(world) : [];
+  const orphans = isSeen ? [...decidePrune(world), ...planHookDeletes(world)] : [];
   const deadlocks = findDeadlocks(world, orphans);
   const decided = [...objects, ...orphans].flatMap((each) => each.lookAgainAtMs ?? []);
   const times = [...decided, ...ignoreEnds(look), ...findAskAgain(objects, look.nowMs)];
@@ -42,6 +44,7 @@ export function planPass(look: Look): Plan {
     questions: [...world.questions.values()],
     objects: objects.map((each) => tellDeadlock(each, deadlocks)),
     orphans: orphans.map((each) => tellOfOrphan(each, deadlocks)),
+    hookState: world.hookState,
     outside: [...world.outside.values()],
     lints: [
       ...describeUnlisted(look.autoscalers.unlisted),
@@ -77,7 +80,8 @@ function ignoreEnds({ nowMs, rules }: Look): readonly number[] {
 function decideNext(unmarked: ObjectCase, world: World): ObjectPlan {
   const item = markCase(unmarked, world);
   world.cases.set(item.key, item);
-  const plan = decideOnce(item, world);
+  const { hook } = item.manifest;
+  const plan = hook === undefined ? decideOnce(item, world) : decideHook(item, hook, world);
   world.decided.set(item.key, plan);
   return plan;
 }

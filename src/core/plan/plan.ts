@@ -144,6 +144,8 @@ export interface Plan {
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
   readonly orphans: readonly OrphanPlan[];
+  /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */
+  readonly hookState?: string | undefined;
   /** Targets outside the cluster on whose answers the decision rests. */
   readonly outside: readonly ExternalTarget[];
   /** What authors should know of released paths. */

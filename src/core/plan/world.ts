@@ -1,5 +1,6 @@
 import type { Edge } from "../graph/edge.ts";
 import { groupBy } from "../graph/group-by.ts";
+import { describeRollout } from "../hooks/rollout.ts";
 import { textAt } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
 import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
@@ -22,6 +23,7 @@ import { isUnseen } from "./unseen-kind.ts";
  */
 export interface World {
   readonly look: Look;
+  readonly hookState: string | undefined;
   /** A workload's is put together anew when it is decided: what becomes of its sources is known by then. */
   readonly cases: Map<ObjectKey, ObjectCase>;
   /** Git's edges by dependent, informational ones left out. */
@@ -49,7 +51,9 @@ export function buildWorld(look: Look): World {
       return [described.key, described] as const;
     }),
   );
-  const gated = look.desired.graph.edges.filter((each) => !each.informational);
+  const hooks = describeRollout(look, cases);
+  for (const item of hooks.cases) cases.set(item.key, item);
+  const gated = hooks.edges.filter((each) => !each.informational);
   return {
     look,
     cases,
@@ -58,6 +62,7 @@ export function buildWorld(look: Look): World {
       (item) => item.isPending && isAdmissionKind(item.manifest.id),
     ),
     gated,
+    hookState: hooks.state,
     lockstepInto: undefined,
     rolling: undefined,
     decided: new Map(),
@@ -84,6 +89,7 @@ export function findParty(world: World, id: ObjectId): Party {
     change: isSettledByOthers(item) ? "none" : findChange(item, plan),
     isRecreated: item?.isRecreated === true,
     isDone: item?.ended === "complete",
+    hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? UNDECIDED : describeDecided(world, plan)),
     ...(isLeft || isSettledByOthers(item) ? { isDrifted: false } : {}),
   };

@@ -123,6 +123,7 @@ const object = z.object({
         "NotUnderstood",
         "OtherAgent",
         "Unmarked",
+        "Hook",
         "RestartDue",
         "RestartsSlowed",
       ]),

@@ -178,6 +178,7 @@ export interface ConditionStatus {
     | "NotUnderstood"
     | "OtherAgent"
     | "Unmarked"
+    | "Hook"
     | "RestartDue"
     | "RestartsSlowed";
   readonly since: string;

@@ -1,5 +1,6 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
+import type { Verdict } from "./blocker.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 
 /** One end of an edge, as a pass knows it when it decides. */
@@ -27,6 +28,8 @@ export interface Party {
   readonly isLeaving?: boolean | undefined;
   /** A Job that completed at Git's intent and is gone: it need not be there any more. */
   readonly isDone?: boolean | undefined;
+  /** Why a hook has not completed its current run, whatever its live object says. */
+  readonly hookVerdict?: Verdict | undefined;
   /** The uid is another one than when we last applied it: recreated by somebody. */
   readonly isRecreated: boolean;
   /** Live values at paths of our intent differ from it (foreign change not reverted yet). */

@@ -12,6 +12,7 @@ import { compareVersions, isSameVersion, parseVersion, type Version } from "./ve
  * nothing about versions.
  */
 export function assessReady(party: Party): Verdict {
+  if (party.hookVerdict !== undefined) return party.hookVerdict;
   const presence = assessPresence(party);
   if (presence.kind !== "ok") return presence;
   if (party.isDone === true) return OK;

@@ -11,7 +11,6 @@ it.each([
   "helm.sh/hook: test-success",
   "helm.sh/hook: pre-delete,post-delete",
   "helm.sh/hook: pre-rollback",
-  "argocd.argoproj.io/hook: Skip",
   "argocd.argoproj.io/hook: SyncFail",
   "argocd.argoproj.io/hook: PostDelete",
 ])("leaves out and names an object with %s", (annotation) => {

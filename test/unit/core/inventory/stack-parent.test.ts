@@ -29,6 +29,7 @@ describe("the stack's parent", () => {
       fights: "",
       offers: "",
       queue: "",
+      hooks: "",
       restarts: "",
       suspension: undefined,
     };
@@ -64,6 +65,7 @@ describe("the stack's parent", () => {
       fights: fc.string(),
       offers: fc.string(),
       queue: fc.string(),
+      hooks: fc.string(),
       restarts: fc.string(),
       endedJobs: fc
         .dictionary(

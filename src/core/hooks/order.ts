@@ -1,0 +1,168 @@
+import type { Edge } from "../graph/edge.ts";
+import { isFoundByLabels } from "../graph/find-structure-edges.ts";
+import { groupBy } from "../graph/group-by.ts";
+import { makeEdge } from "../graph/make-edge.ts";
+import type { Manifest } from "../manifest/manifest.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
+import { compareText } from "../ownership/compare-text.ts";
+import { type Hook, waveOf } from "./annotations.ts";
+
+/** An object's position in a rollout. A stage is one weight or wave of one phase. */
+interface Slot {
+  readonly key: ObjectKey;
+  readonly id: ObjectId;
+  readonly hook: Hook | undefined;
+  readonly stage: number;
+}
+
+export interface HookOrder {
+  /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
+  readonly stages: readonly (readonly Slot[])[];
+  /** Main objects that are applied early because a hook needs them. */
+  readonly early: ReadonlySet<ObjectKey>;
+  /** The edges of the graph without those of `findHookEdges`. */
+  readonly edges: readonly Edge[];
+}
+
+const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
+
+/** Sorts objects into stages. An object moves up to the stage of the first one that needs it, so hooks add no cycle. */
+export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[]): HookOrder {
+  const slots = rankSlots(manifests);
+  const hooks = new Set(slots.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
+  // A disruption budget that happens to select the pods of a hook must not move the hook up.
+  const kept = found.filter(
+    (edge) => !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))),
+  );
+  const edges = [...kept, ...findBindingEdges(kept, hooks)];
+  const needs = groupBy(
+    edges.filter((edge) => !edge.informational),
+    (edge) => objectKey(edge.dependent),
+  );
+  const unplaced = new Map(slots.map((slot) => [slot.key, slot]));
+  const early = new Set<ObjectKey>();
+  const placed = slots.flatMap((root) => {
+    const taken = takeWithNeeds(root, unplaced, needs);
+    for (const { key, hook, stage } of taken) {
+      if (root.hook !== undefined && hook === undefined && stage > root.stage) early.add(key);
+    }
+    return taken.map((slot) => ({ ...slot, stage: root.stage }));
+  });
+  return { stages: [...groupBy(placed, ({ stage }) => stage).values()], early, edges };
+}
+
+function rankSlots(manifests: readonly Manifest[]): readonly Slot[] {
+  const ranked = manifests
+    .map(({ id, body, hook }) => ({
+      slot: { key: objectKey(id), id, hook },
+      phase: PHASE_RANK[hook?.phase ?? "sync"],
+      weight: hook?.weight ?? waveOf(body),
+      tie: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,
+    }))
+    .toSorted((a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tie, b.tie));
+  const stages = groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
+  return [...stages.values()].flatMap((members, stage) =>
+    members.map(({ slot }) => ({ ...slot, stage })),
+  );
+}
+
+/** A depth-first walk without recursion, because a chain of dependencies can be as long as the stack. */
+function takeWithNeeds(
+  root: Slot,
+  unplaced: Map<ObjectKey, Slot>,
+  needs: ReadonlyMap<ObjectKey, readonly Edge[]>,
+): readonly Slot[] {
+  const taken: Slot[] = [];
+  const work = [{ slot: root, isExpanded: false }];
+  for (let next = work.pop(); next !== undefined; next = work.pop()) {
+    if (next.isExpanded) taken.push(next.slot);
+    if (!unplaced.delete(next.slot.key)) continue;
+    work.push({ slot: next.slot, isExpanded: true });
+    for (const { target } of needs.get(next.slot.key) ?? []) {
+      const slot = unplaced.get(objectKey(target));
+      if (slot !== undefined) work.push({ slot, isExpanded: false });
+    }
+  }
+  return taken;
+}
+
+/** A hook needs the permissions of its ServiceAccount, though it never names the bindings. An explicit order wins. */
+function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>): readonly Edge[] {
+  const ordered = new Set(
+    edges
+      .filter(({ origin }) => !origin.startsWith("structure:"))
+      .map(({ dependent }) => objectKey(dependent)),
+  );
+  const uses = edges.filter(({ target }) => kindKey(target) === "ServiceAccount");
+  const bindings = groupBy(
+    uses.filter(
+      ({ dependent }) =>
+        isBinding(dependent) &&
+        !ordered.has(objectKey(dependent)) &&
+        !hooks.has(objectKey(dependent)),
+    ),
+    ({ target }) => objectKey(target),
+  );
+  return uses
+    .filter(({ dependent }) => hooks.has(objectKey(dependent)) && !isBinding(dependent))
+    .flatMap((use) =>
+      (bindings.get(objectKey(use.target)) ?? []).map(({ dependent: target }) =>
+        makeEdge({
+          dependent: use.dependent,
+          target,
+          gate: { kind: "exists" },
+          origin: `structure:${target.kind}`,
+        }),
+      ),
+    );
+}
+
+function isBinding({ kind }: ObjectId): boolean {
+  return kind === "RoleBinding" || kind === "ClusterRoleBinding";
+}
+
+/**
+ * The edges that enforce the order: at most four for each object. Hooks form a chain, and other objects attach to the links
+ * before and after their stage. A gate only looks at its own target, so finished hooks must be left out of the chain. Tasks form
+ * a second chain, so that no state of a support object can let a change past an unfinished task.
+ */
+export function findHookEdges(
+  { stages }: HookOrder,
+  isUnfinished: (key: ObjectKey) => boolean,
+): readonly Edge[] {
+  return [
+    ...chain(stages, ({ hook, key }) => hook !== undefined && isUnfinished(key)),
+    ...chain(stages, ({ hook, key }) => hook?.isTask === true && isUnfinished(key)),
+  ];
+}
+
+function chain(stages: HookOrder["stages"], isLink: (slot: Slot) => boolean): readonly Edge[] {
+  const edges: (readonly Edge[])[] = [];
+  let last: readonly Slot[] = [];
+  let since: (readonly Slot[])[] = [];
+  for (const stage of stages) {
+    const others = stage.filter((slot) => !isLink(slot));
+    edges.push(last.flatMap((link) => others.map((slot) => edgeOf(slot, link))));
+    for (const link of stage.filter(isLink)) {
+      edges.push([...last, ...since.flat()].map((slot) => edgeOf(link, slot)));
+      last = [link];
+      since = [];
+    }
+    since.push(others);
+  }
+  return edges.flat();
+}
+
+function edgeOf(dependent: Slot, target: Slot): Edge {
+  const { hook } = target;
+  // Helm only waits for tasks, Argo CD only between waves, and a claim may stay Pending until a pod uses it.
+  const isExistenceEnough =
+    kindKey(target.id) === "PersistentVolumeClaim" ||
+    (hook?.isTask === false && (hook.tool === "helm" || dependent.stage === target.stage));
+  return makeEdge({
+    dependent: dependent.id,
+    target: target.id,
+    gate: { kind: isExistenceEnough ? "exists" : "rolled-out" },
+    origin: `hook:${(hook ?? dependent.hook)?.phase}`,
+  });
+}
