@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectKubernetes } from "../../src/adapters/kubernetes/connect-kubernetes.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
-import { buildParts } from "../real/build-parts.ts";
 import { type ControlPlane, startControlPlane } from "../real/start-control-plane.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import {
@@ -21,9 +20,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
   let admin: KubeClient;
 
   beforeAll(async () => {
-    const built = await buildParts();
-    if (built.kind === "missing") throw new Error(built.reason);
-    plane = await startControlPlane(built.parts, { hasControllers: false });
+    plane = await startControlPlane({ hasControllers: false });
     admin = new KubeClient(plane.address);
   });
 

@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildParts } from "../real/build-parts.ts";
 import type { ClusterAddress } from "../real/cluster-address.ts";
 import { startControlPlane } from "../real/start-control-plane.ts";
 import { commitFiles, makeRepository } from "../support/git-repository.ts";
@@ -53,16 +52,13 @@ export interface BenchBed {
 
 /**
  * @param plane whether controllers run: only what rolls needs them, and anything else is measured without their load.
- * @returns the reason when the machine cannot run the real servers.
  */
 export async function openBenchBed(
   options: BenchOptions,
   { hasControllers }: { readonly hasControllers: boolean },
-): Promise<BenchBed | string> {
-  const built = await buildParts();
-  if (built.kind === "missing") return built.reason;
+): Promise<BenchBed> {
   const program = await buildProgram();
-  const plane = await startControlPlane(built.parts, { hasControllers });
+  const plane = await startControlPlane({ hasControllers });
   const { address } = plane;
   const admin = new KubeClient(address, "bench/1");
   const folder = await mkdtemp(join(tmpdir(), "lockstep-bench-"));

@@ -70,11 +70,6 @@ async function measure(
   );
   if (wanted.length === 0) return;
   const bed = await openBenchBed(options, plane);
-  if (typeof bed === "string") {
-    process.stderr.write(`no bench: ${bed}\n`);
-    process.exitCode = 3;
-    return;
-  }
   try {
     for (const [, measurement] of wanted) {
       // oxlint-disable-next-line no-await-in-loop -- what is measured must be alone

@@ -2,7 +2,6 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
-import { buildGitea } from "../real/build-gitea.ts";
 import { startGitea } from "../real/start-gitea.ts";
 import type { GiteaClient } from "../support/gitea-client.ts";
 import type { BenchBed } from "./bench-bed.ts";
@@ -26,9 +25,7 @@ export interface ReportTimes {
 
 /** One drift after the other, each of another object, of an observed stack whose repository lies at a real Gitea. */
 export async function measureReports(bed: BenchBed): Promise<ReportTimes> {
-  const built = await buildGitea();
-  if (built.kind === "missing") throw new Error(built.reason);
-  const gitea = await startGitea(built.gitea);
+  const gitea = await startGitea();
   try {
     return {
       ...(await measureDrifts(bed, gitea)),

@@ -1,15 +1,13 @@
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findViolations } from "../support/find-violations.ts";
 import { launchChromium, seePage } from "../support/page-browser.ts";
 import { heldPage } from "../support/page-documents.ts";
 
-const chromium = inject("chromium");
-
-describe.skipIf(chromium.kind === "missing")("the page by keyboard", () => {
+describe("the page by keyboard", () => {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await launchChromium(chromium.kind === "found" ? chromium.path : "");
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser.close();

@@ -1,5 +1,5 @@
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
 import { emptyPage } from "../support/empty-pages.ts";
 import { largePage } from "../support/large-page.ts";
@@ -9,12 +9,10 @@ import { driftPage, fightPage, heldPage, inSyncPage } from "../support/page-docu
 import { stalledPage } from "../support/stalled-page.ts";
 import { ago, objectStatus, stackStatus } from "../support/status-builder.ts";
 
-const chromium = inject("chromium");
-
-describe.skipIf(chromium.kind === "missing")("the page, while things change", () => {
+describe("the page, while things change", () => {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await launchChromium(chromium.kind === "found" ? chromium.path : "");
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser.close();

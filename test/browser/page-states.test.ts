@@ -1,5 +1,5 @@
 import type { Browser } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
 import { emptyPage, newStacksPage } from "../support/empty-pages.ts";
 import { findViolations } from "../support/find-violations.ts";
@@ -8,8 +8,6 @@ import { largePage } from "../support/large-page.ts";
 import { DESKTOP, launchChromium, PHONE, type SeenPage, seePage } from "../support/page-browser.ts";
 import { driftPage, fightPage, heldPage, inSyncPage } from "../support/page-documents.ts";
 import { stalledPage } from "../support/stalled-page.ts";
-
-const chromium = inject("chromium");
 
 const STATES: readonly (readonly [name: string, document: PageDocument, text: string])[] = [
   ["in sync", inSyncPage(), "in sync at 1a2b3c4 (8 objects)"],
@@ -30,10 +28,10 @@ const SCREENS = [
   ["phone, dark", PHONE, "dark"],
 ] as const;
 
-describe.skipIf(chromium.kind === "missing")("the page", () => {
+describe("the page", () => {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await launchChromium(chromium.kind === "found" ? chromium.path : "");
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser.close();

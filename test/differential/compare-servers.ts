@@ -17,16 +17,11 @@ interface BothTranscripts {
   readonly embedded: readonly Exchange[];
 }
 
-/** A `describe` with a real API server and an embedded one; skipped where there is no real one (the set-up printed why). */
+/** A `describe` with a real API server and an embedded one. */
 export function describeBoth(title: string, body: (servers: () => BothServers) => void): void {
-  const provided = inject("bareCluster");
-  const here = provided.kind === "running" ? describe : describe.skip;
   // oxlint-disable-next-line vitest/valid-title -- handed through
-  here(title, () => {
-    body(() => {
-      if (provided.kind === "missing") throw new Error(provided.reason);
-      return { real: provided.address, embedded: inject("bareEmbedded") };
-    });
+  describe(title, () => {
+    body(() => ({ real: inject("bareCluster"), embedded: inject("bareEmbedded") }));
   });
 }
 

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { KubeClient } from "../support/kube-client.ts";
 import type { ChildProgram, ChildPrograms } from "./child-programs.ts";
 import { addressOf, type ControlPlanePlan } from "./control-plane-plan.ts";
+import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 
 /** kube-apiserver: the one program that tests end and start again while the rest goes on. */
@@ -17,8 +18,11 @@ export class ApiServer {
 
   /** Starts it and waits until it says that it is ready. */
   async start(): Promise<void> {
-    const { parts } = this.#plan;
-    const program = this.#programs.start("kube-apiserver", parts.controlPlane, this.#args());
+    const program = this.#programs.start(
+      "kube-apiserver",
+      programPath("kube-apiserver"),
+      this.#args(),
+    );
     this.#program = program;
     await untilReady(program, async () => this.#isReady());
   }
@@ -39,7 +43,6 @@ export class ApiServer {
   #args(): string[] {
     const { folder, etcdUrl, apiPort, auditLog } = this.#plan;
     return [
-      "kube-apiserver",
       `--etcd-servers=${etcdUrl}`,
       "--bind-address=127.0.0.1",
       `--secure-port=${apiPort}`,

@@ -2,7 +2,6 @@ import { generateKeyPairSync, randomBytes } from "node:crypto";
 import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { RealParts } from "./build-parts.ts";
 import type { ClusterAddress, SpareUser } from "./cluster-address.ts";
 import { freePorts } from "./free-ports.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
@@ -12,7 +11,6 @@ export type Program = "admin" | "controller-manager" | "scheduler" | "kwok";
 
 /** Ports, tokens and files of one control plane, chosen before anything runs. */
 export interface ControlPlanePlan {
-  readonly parts: RealParts;
   /** Temporary; holds all that the programs write. */
   readonly folder: string;
   readonly etcdUrl: string;
@@ -28,11 +26,10 @@ const SPARE_ADMINS = 2_000;
 const SPARE_USERS = 200;
 
 /** Makes the folder with the token file and the service account keys. */
-export async function planControlPlane(parts: RealParts): Promise<ControlPlanePlan> {
+export async function planControlPlane(): Promise<ControlPlanePlan> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-real-"));
   const [etcd = 0, peer = 0, apiPort = 0, schedulerPort = 0] = await freePorts(4);
   const plan: ControlPlanePlan = {
-    parts,
     folder,
     etcdUrl: `http://127.0.0.1:${etcd}`,
     etcdPeerUrl: `http://127.0.0.1:${peer}`,

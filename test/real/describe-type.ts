@@ -25,7 +25,7 @@ const KEYWORDS = [
 
 const GO_SCALARS: Readonly<Record<string, string>> = { string: "string", boolean: "bool" };
 
-/** What the table says of a type. `goFields` are the fields as `control-plane/go-fields` prints them. */
+/** What the table says of a type. `goFields` are the fields as `go-tools/go-fields` prints them. */
 export function describeType(schema: JsonObject, goFields: readonly JsonObject[]): TypeRow {
   const goField = new Map(goFields.map((field) => [textAt(field, "name"), field]));
   const fields = Object.entries(objectAt(schema, "properties") ?? {})

@@ -5,8 +5,6 @@ import { join } from "node:path";
 export const ENVIRONMENT = {
   /** Binaries built once per machine. */
   cacheDir: join(variable("XDG_CACHE_HOME") ?? join(homedir(), ".cache"), "lockstep-test"),
-  /** `LOCKSTEP_REAL=required`: a missing part is a failure, as in CI. */
-  isRealRequired: variable("LOCKSTEP_REAL") === "required",
   /** Where programs are looked for. */
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",
 } as const;

@@ -1,13 +1,17 @@
 import type { TestProject } from "vitest/node";
 import { KubeClient } from "../support/kube-client.ts";
-import { buildParts, type RealParts } from "./build-parts.ts";
-import { ENVIRONMENT } from "./environment.ts";
+import type { ClusterAddress } from "./cluster-address.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
-import type { ProvidedCluster } from "./provided-cluster.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
+declare module "vitest" {
+  export interface ProvidedContext {
+    realCluster?: ClusterAddress;
+  }
+}
+
 interface SharedCluster {
-  readonly provided: ProvidedCluster;
+  readonly address: ClusterAddress;
   stop(): Promise<void>;
 }
 
@@ -19,7 +23,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   shared.users += 1;
   shared.started ??= start();
   const cluster = await shared.started;
-  project.provide("realCluster", cluster.provided);
+  project.provide("realCluster", cluster.address);
   return async () => {
     shared.users -= 1;
     if (shared.users > 0) return;
@@ -29,22 +33,11 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
 }
 
 async function start(): Promise<SharedCluster> {
-  const built = await buildParts();
-  return built.kind === "built" ? startWith(built.parts) : missing(built.reason);
-}
-
-async function startWith(parts: RealParts): Promise<SharedCluster> {
-  const plane = await startControlPlane(parts);
+  const plane = await startControlPlane();
   const admin = new KubeClient(plane.address, "global-setup/1");
   await installElasticCrds(admin);
   await admin.close();
-  return { provided: { kind: "running", address: plane.address }, stop: async () => plane.stop() };
-}
-
-function missing(reason: string): SharedCluster {
-  if (ENVIRONMENT.isRealRequired) throw new Error(`LOCKSTEP_REAL=required, but ${reason}`);
-  process.stderr.write(`lockstep tests: tests on the real servers are skipped: ${reason}\n`);
-  return { provided: { kind: "missing", reason }, stop: async () => {} };
+  return plane;
 }
 
 function sharedSlot(): { started?: Promise<SharedCluster>; users: number } {

@@ -38,9 +38,7 @@ const { values: options } = parseArgs({ options: { kubeconfig: { type: "string" 
 const schemas: JsonObject = Object.fromEntries(
   DOCUMENTS.flatMap((document) => Object.entries(schemasOf(document))),
 );
-const goTypes = parse(
-  run("go", ["run", "./go-fields"], join(import.meta.dirname, "control-plane")),
-);
+const goTypes = parse(run("go", ["run", "./go-fields"], join(import.meta.dirname, "go-tools")));
 const rows = new Map<string, TypeRow>();
 for (const name of Object.keys(schemas)) {
   if (isServedKind(objectAt(schemas, name))) visit(name);

@@ -11,7 +11,7 @@ const OUTPUT_MAX_BYTES = 8 * 1024 * 1024;
 
 const rows: unknown = JSON.parse(
   execFileSync("go", ["run", "./go-wire"], {
-    cwd: join(import.meta.dirname, "control-plane"),
+    cwd: join(import.meta.dirname, "go-tools"),
     encoding: "utf8",
     maxBuffer: OUTPUT_MAX_BYTES,
   }),

@@ -1,17 +1,16 @@
-import { buildGitea } from "./build-gitea.ts";
-import { buildParts } from "./build-parts.ts";
+import { goProgramPath } from "./go-programs.ts";
 import { installPrograms } from "./programs.ts";
 
-for (const message of installPrograms()) {
-  process.stderr.write(`${message}\n`);
-  process.exitCode = 1;
-}
-
-// Builds the real servers into the machine's cache, so that the tests need not wait for it.
-const [cluster, gitea] = [await buildParts(), await buildGitea()];
-for (const built of [cluster, gitea]) {
-  if (built.kind === "missing") {
-    process.stderr.write(`${built.reason}\n`);
-    process.exitCode = 1;
+// Fills the cache folder with what `npm run test:real` needs, and lists everything that is still missing.
+const missing = installPrograms();
+for (const name of ["etcd", "kwok"] as const) {
+  try {
+    goProgramPath(name);
+  } catch (error) {
+    missing.push(error instanceof Error ? error.message : String(error));
   }
+}
+if (missing.length > 0) {
+  process.stderr.write(`The real test suites cannot run:\n- ${missing.join("\n- ")}\n`);
+  process.exitCode = 1;
 }

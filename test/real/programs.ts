@@ -13,12 +13,19 @@ interface Program {
   readonly version?: RegExp;
 }
 
+const KUBERNETES = { conda: "kubernetes-server=1.34.3" };
+
 const PROGRAMS = {
   helm: { conda: "kubernetes-helm=4.2.0", version: /Version:"v?4\./ },
   helm3: { file: "helm", conda: "kubernetes-helm=3.19.0", version: /Version:"v?3\./ },
   kustomize: { conda: "kustomize=5.8.1" },
   sops: { conda: "go-sops=3.13.1" },
-  kubectl: { conda: "kubernetes-client=1.34.3" },
+  // The recorded kubectl sessions hold the output of this minor version.
+  kubectl: { conda: "kubernetes-client=1.33.4" },
+  "kube-apiserver": KUBERNETES,
+  "kube-controller-manager": KUBERNETES,
+  "kube-scheduler": KUBERNETES,
+  gitea: { conda: "gitea=1.25.5" },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },
@@ -83,7 +90,8 @@ function findProgram(name: string, { file = name, conda, version }: Program): st
   );
 }
 
-function onPath(file: string): string[] {
+/** Every file of this name on the PATH. */
+export function onPath(file: string): string[] {
   // Debian keeps sshd in /usr/sbin, which is on root's PATH only.
   return [...ENVIRONMENT.path.split(delimiter), "/usr/sbin"]
     .map((folder) => join(folder, file))

@@ -6,7 +6,7 @@ import { joinOutputs, parseTalk, renderTalk } from "../support/kubectl-talk.ts";
 import { readAddress } from "../support/read-address.ts";
 import { type TalkFile, talksAbout } from "../support/talk-file.ts";
 
-// Holds talks of `test/contract/kubectl-talks` with a real cluster (`npm run testbed`) and writes down what it printed.
+// Holds talks of `test/programs/kubectl-talks` with a real cluster (`npm run testbed`) and writes down what it printed.
 
 const { values, positionals } = parseArgs({
   options: { kubeconfig: { type: "string" } },

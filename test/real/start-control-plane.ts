@@ -3,7 +3,6 @@ import { request } from "undici";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
 import { KubeClient } from "../support/kube-client.ts";
 import { ApiServer } from "./api-server.ts";
-import type { RealParts } from "./build-parts.ts";
 import { type ChildProgram, ChildPrograms } from "./child-programs.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
 import {
@@ -12,6 +11,8 @@ import {
   type Program,
   planControlPlane,
 } from "./control-plane-plan.ts";
+import { goProgramPath } from "./go-programs.ts";
+import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
 
@@ -35,10 +36,9 @@ interface ControlPlaneOptions {
 
 /** Starts etcd, kube-apiserver, the controllers and kwok with one ready Node, on free loopback ports. */
 export async function startControlPlane(
-  parts: RealParts,
   options: ControlPlaneOptions = { hasControllers: true },
 ): Promise<ControlPlane> {
-  const plan = await planControlPlane(parts);
+  const plan = await planControlPlane();
   const programs = new ChildPrograms(plan.folder);
   try {
     await startEtcd(plan, programs);
@@ -60,8 +60,7 @@ export async function startControlPlane(
 }
 
 async function startEtcd(plan: ControlPlanePlan, programs: ChildPrograms): Promise<void> {
-  const etcd = programs.start("etcd", plan.parts.controlPlane, [
-    "etcd",
+  const etcd = programs.start("etcd", goProgramPath("etcd"), [
     `--data-dir=${join(plan.folder, "etcd")}`,
     `--listen-client-urls=${plan.etcdUrl}`,
     `--advertise-client-urls=${plan.etcdUrl}`,
@@ -79,22 +78,23 @@ async function startEtcd(plan: ControlPlanePlan, programs: ChildPrograms): Promi
 }
 
 async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms): Promise<void> {
-  const { controlPlane, kwok } = plan.parts;
-  const manager = programs.start("kube-controller-manager", controlPlane, [
+  const manager = programs.start(
     "kube-controller-manager",
-    `--kubeconfig=${await kubeconfigOf("controller-manager", plan)}`,
-    "--controllers=*,-nodeipam,-attachdetach",
-    "--leader-elect=false",
-    "--secure-port=0",
-    `--service-account-private-key-file=${join(plan.folder, "service-account.key")}`,
-    `--root-ca-file=${join(plan.folder, "certificates", "apiserver.crt")}`,
-    "--kube-api-qps=1000",
-    "--kube-api-burst=2000",
-    // The fake node sends no heartbeat.
-    "--node-monitor-grace-period=8760h",
-  ]);
-  programs.start("kube-scheduler", controlPlane, [
-    "kube-scheduler",
+    programPath("kube-controller-manager"),
+    [
+      `--kubeconfig=${await kubeconfigOf("controller-manager", plan)}`,
+      "--controllers=*,-nodeipam,-attachdetach",
+      "--leader-elect=false",
+      "--secure-port=0",
+      `--service-account-private-key-file=${join(plan.folder, "service-account.key")}`,
+      `--root-ca-file=${join(plan.folder, "certificates", "apiserver.crt")}`,
+      "--kube-api-qps=1000",
+      "--kube-api-burst=2000",
+      // The fake node sends no heartbeat.
+      "--node-monitor-grace-period=8760h",
+    ],
+  );
+  programs.start("kube-scheduler", programPath("kube-scheduler"), [
     `--kubeconfig=${await kubeconfigOf("scheduler", plan)}`,
     "--leader-elect=false",
     "--bind-address=127.0.0.1",
@@ -103,7 +103,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
     "--kube-api-qps=1000",
     "--kube-api-burst=2000",
   ]);
-  programs.start("kwok", kwok, [
+  programs.start("kwok", goProgramPath("kwok"), [
     `--kubeconfig=${await kubeconfigOf("kwok", plan)}`,
     "--manage-all-nodes=true",
     "--node-lease-duration-seconds=0",

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { request } from "undici";
 import { GiteaClient } from "../support/gitea-client.ts";
-import type { GiteaProgram } from "./build-gitea.ts";
 import { ChildPrograms } from "./child-programs.ts";
 import { freePorts } from "./free-ports.ts";
+import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 
 /** A running Gitea with one administrator. */
@@ -32,10 +32,10 @@ const PROGRAM = "gitea";
 
 /** Starts Gitea with SQLite on a free loopback port; it reaches no other machine. */
 export async function startGitea(
-  { program, assets }: GiteaProgram,
   /** What a list gives at most. */
   { pageSize = 50 }: { readonly pageSize?: number } = {},
 ): Promise<Gitea> {
+  const program = programPath(PROGRAM);
   const folder = await mkdtemp(join(tmpdir(), "lockstep-gitea-"));
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
@@ -51,7 +51,7 @@ export async function startGitea(
     });
   }
   try {
-    await writeFile(config, settings({ folder, assets, port, pageSize }));
+    await writeFile(config, settings({ folder, port, pageSize }));
     await promisify(execFile)(program, ["migrate", ...at]);
     const token = await createAdmin(program, at);
     await startServer();
@@ -93,7 +93,6 @@ async function createAdmin(program: string, at: readonly string[]): Promise<stri
 /** @see https://docs.gitea.com/administration/config-cheat-sheet */
 function settings(place: {
   readonly folder: string;
-  readonly assets: string;
   readonly port: number;
   readonly pageSize: number;
 }): string {
@@ -106,7 +105,6 @@ PROTOCOL = http
 HTTP_ADDR = 127.0.0.1
 HTTP_PORT = ${place.port}
 ROOT_URL = http://127.0.0.1:${place.port}/
-STATIC_ROOT_PATH = ${place.assets}
 APP_DATA_PATH = ${join(place.folder, "data")}
 OFFLINE_MODE = true
 DISABLE_SSH = true

@@ -3,8 +3,6 @@ import { type ForgeSurroundings, openForge } from "../../src/adapters/forge/open
 import type { PullRequestConfig } from "../../src/core/config/agent-config.ts";
 import { isJsonList, type Json, textAt } from "../../src/core/object/json.ts";
 import type { ForgePort } from "../../src/ports/forge-port.ts";
-import { buildGitea } from "../real/build-gitea.ts";
-import { ENVIRONMENT } from "../real/environment.ts";
 import { type Gitea, startGitea } from "../real/start-gitea.ts";
 import { GITHUB } from "./play-github.ts";
 import { GITLAB } from "./play-gitlab.ts";
@@ -150,17 +148,11 @@ async function makePlayedWorld(
   };
 }
 
-/** A real Gitea; `undefined`, with a line that says why, where it cannot be built. */
+/** A real Gitea. */
 export async function makeGiteaWorld(
   options: { readonly pageSize?: number } = {},
-): Promise<GiteaWorld | undefined> {
-  const built = await buildGitea();
-  if (built.kind === "missing") {
-    if (ENVIRONMENT.isRealRequired) throw new Error(`LOCKSTEP_REAL=required, but ${built.reason}`);
-    process.stderr.write(`lockstep tests: tests on a real forge are skipped: ${built.reason}\n`);
-    return undefined;
-  }
-  const gitea = await startGitea(built.gitea, options);
+): Promise<GiteaWorld> {
+  const gitea = await startGitea(options);
   const { admin } = gitea;
   const at = { forge: "gitea", api: gitea.api, caFile: undefined } as const;
   const { opened, open } = opener(at, admin.token);

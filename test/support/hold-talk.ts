@@ -7,7 +7,7 @@ import { type KubeAddress, KubeClient } from "./kube-client.ts";
 import type { KubectlProgram } from "./kubectl-programs.ts";
 import { sayTurn, TEMPORARY_FOLDER, type Turn } from "./kubectl-talk.ts";
 
-const FILES = join(import.meta.dirname, "../contract/kubectl-files");
+const FILES = join(import.meta.dirname, "../programs/kubectl-files");
 
 /** Between whom a talk is held. */
 export interface TalkParties {

@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { programPath } from "../real/programs.ts";
 import { realCluster } from "./real-cluster.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -24,7 +25,7 @@ export async function kubectl(
 ): Promise<KubectlResult> {
   return new Promise((resolve, reject) => {
     const child = execFile(
-      "kubectl",
+      programPath("kubectl"),
       [`--kubeconfig=${kubeconfig}`, ...args],
       { timeout: TIMEOUT_MS, maxBuffer: 64 * 1024 * 1024, ...editorOf(editor) },
       (error, stdout, stderr) => {

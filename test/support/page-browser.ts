@@ -4,6 +4,7 @@ import type { HubPace } from "../../src/web/event-hub.ts";
 import { startPageServer } from "../../src/web/page-server.ts";
 import { readPageAssets } from "../../src/web/read-page-assets.ts";
 import type { RunningServer } from "../../src/web/start-listener.ts";
+import { programPath } from "../real/programs.ts";
 import { fakeView } from "./fake-view.ts";
 import { NOW_MS } from "./status-builder.ts";
 
@@ -25,8 +26,8 @@ export const DESKTOP = { width: 1440, height: 900 } as const;
 export const PHONE = { width: 360, height: 780 } as const;
 
 /** The sandbox of Chromium needs rights that a container does not have. */
-export async function launchChromium(executablePath: string): Promise<Browser> {
-  return chromium.launch({ executablePath, args: ["--no-sandbox"] });
+export async function launchChromium(): Promise<Browser> {
+  return chromium.launch({ executablePath: programPath("chromium"), args: ["--no-sandbox"] });
 }
 
 /** Opens the page and waits until its script follows the events (without scripts: until it is loaded). */

@@ -3,7 +3,6 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, inject } from "vitest";
 import type { ClusterAddress, SpareUser } from "../real/cluster-address.ts";
-import type { ProvidedCluster } from "../real/provided-cluster.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "./eventually.ts";
 import { KubeClient } from "./kube-client.ts";
@@ -15,22 +14,20 @@ export interface TestUser {
   readonly token: string;
 }
 
-/** A `describe` on the real control plane; skipped where there is none (the set-up printed why). */
+/** A `describe` that needs the real control plane, and fails at once in a project that has none. */
 export function describeReal(title: string, body: () => void): void {
-  const here = provided().kind === "running" ? describe : describe.skip;
+  realCluster();
   // oxlint-disable-next-line vitest/valid-title, vitest/valid-describe-callback -- handed through
-  here(title, body);
+  describe(title, body);
 }
 
-/** The control plane that all test files share. Only inside of tests of `describeReal`. */
+/** The control plane that all test files share. */
 export function realCluster(): ClusterAddress {
-  const cluster = provided();
-  if (cluster.kind === "missing") throw new Error(cluster.reason);
-  return cluster.address;
-}
-
-function provided(): ProvidedCluster {
-  return inject("realCluster");
+  const cluster = inject("realCluster");
+  if (cluster === undefined) {
+    throw new Error("This Vitest project has no control plane. Move the test to test/acceptance.");
+  }
+  return cluster;
 }
 
 let adminClient: KubeClient | undefined;

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const FOLDER = join(import.meta.dirname, "../contract/kubectl-talks");
+const FOLDER = join(import.meta.dirname, "../programs/kubectl-talks");
 
 /** A talk with kubectl. */
 export interface TalkFile {

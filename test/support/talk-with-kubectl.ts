@@ -22,8 +22,7 @@ const programs = findKubectls();
  */
 export function talkWithKubectl(theme: string): void {
   const talks = talksAbout(theme);
-  const here = programs.length === 0 ? describe.skip : describe.concurrent;
-  here(`kubectl on ${theme}`, () => {
+  describe.concurrent(`kubectl on ${theme}`, () => {
     for (const program of programs) {
       // oxlint-disable-next-line vitest/valid-title -- one for each program
       describe.concurrent(program.version, () => {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PullRequest } from "../../src/ports/forge-port.ts";
 import {
   type ForgeWorld,
@@ -9,9 +9,6 @@ import {
 import { refusalOf } from "../support/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
-
-/** A first build of Gitea takes minutes. */
-const START_TIMEOUT_MS = 900_000;
 
 function request(): {
   readonly head: string;
@@ -36,12 +33,9 @@ describe.each([
   let world: ForgeWorld | undefined;
   beforeAll(async () => {
     world = await make();
-  }, START_TIMEOUT_MS);
+  });
   afterAll(async () => {
     await world?.close();
-  });
-  beforeEach((context) => {
-    if (world === undefined) context.skip("there is no Gitea");
   });
 
   async function setUp(): Promise<{
