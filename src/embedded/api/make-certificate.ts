@@ -21,6 +21,7 @@ const ID = {
   keyUsage: "2.5.29.15",
   subjectAltName: "2.5.29.17",
   basicConstraints: "2.5.29.19",
+  authorityKeyId: "2.5.29.35",
   extendedKeyUsage: "2.5.29.37",
   serverAuthentication: "1.3.6.1.5.5.7.3.1",
 } as const;
@@ -87,6 +88,8 @@ function extensions(publicKey: KeyObject): readonly Buffer[] {
     extension(ID.keyUsage, "critical", usage),
     extension(ID.extendedKeyUsage, "optional", der.sequence(der.objectId(ID.serverAuthentication))),
     extension(ID.subjectKeyId, "optional", der.octetString(keyId)),
+    // All these certificates have one name, so a client that trusts several tells them apart by key.
+    extension(ID.authorityKeyId, "optional", der.sequence(der.tagged(0, "primitive", keyId))),
     extension(ID.subjectAltName, "optional", der.sequence(...names)),
   ];
 }
