@@ -80,7 +80,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     const cluster = connect(kubeconfig);
     const refused = await refusalOf(cluster.list(CONFIG_MAPS));
     expect(`${refused.code}: ${refused.message}`).toBe(
-      "unauthorized: discovery: the API server does not accept the credentials",
+      "unauthorized: discovery: the API server rejected the credentials",
     );
     await cluster.close();
   });

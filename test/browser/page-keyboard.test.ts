@@ -44,7 +44,7 @@ describe("the page by keyboard", () => {
       "Kibana/elastic/kb",
       "web",
       "Kibana/elastic/kb",
-      "Passes of elastic, the youngest first",
+      "Passes of elastic, newest first",
       "1 object",
       "3 objects",
       "status.json",

@@ -124,7 +124,7 @@ describe("the page, while things change", () => {
     const lost = seen.page.locator('[data-connection="lost"]');
     await lost.waitFor();
     expect(await lost.innerText()).toMatch(
-      /^Connection lost; this is how it was at .*\. Trying again\.$/,
+      /^Connection lost; showing the status as of .*\. Reconnecting\.$/,
     );
     expect(await seen.page.locator(".state").first().innerText()).toContain("4 held");
     seen.show(inSyncPage());

@@ -15,8 +15,8 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
   ["drift", driftPage(), "kubectl-edit changed spec.replicas from 3 to 5"],
   ["fight", fightPage(), "k9s and kubectl-scale took spec.replicas 7 times"],
   ["stalled", stalledPage(), "pod main-es-default-2: ImagePullBackOff"],
-  ["empty", emptyPage(), "Name one under stacks: in agent.config.yaml"],
-  ["new stacks", newStacksPage(), "Commit 1a2b3c4 has no manifest"],
+  ["empty", emptyPage(), "Add one under stacks: in agent.config.yaml"],
+  ["new stacks", newStacksPage(), "Commit 1a2b3c4 has no manifests"],
   ["500 objects", largePage(), "84 ready, not shown"],
   ["hostile", hostilePage(), '<img src=x onerror="window.hacked=1">'],
 ];
@@ -67,7 +67,7 @@ describe("the page", () => {
       "1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held",
       "runs 8.19.2, Git says 9.1.0",
       "waits for Kibana/elastic/kb: its own change is not applied yet TargetNotApplied · 1m",
-      "As of 2026-03-01 12:00:00 UTC; reload for news",
+      "As of 2026-03-01 12:00:00 UTC; reload to update",
     ]) {
       expect(body).toContain(text);
     }

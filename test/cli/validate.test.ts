@@ -31,10 +31,10 @@ describe("`validate` of a folder without a configuration", () => {
     expect({ code, stdout }).toEqual({
       code: 0,
       stdout:
-        "2 objects in 1 stack, no problem\n" +
+        "2 objects in 1 stack, no errors\n" +
         "2 files skipped: open.yaml:2:1 (not read: not valid YAML: wrong indentation), values.yaml (no Kubernetes objects); pruning is held until unread files are fixed or listed in .lockstepignore\n",
     });
-    expect(stderr).toContain("there is no agent.config.yaml");
+    expect(stderr).toContain("agent.config.yaml not found");
     expect(stderr).toContain("namespace default");
   });
 
@@ -68,7 +68,7 @@ describe("`validate` of a folder without a configuration", () => {
         .join(""),
     });
     const { code, stdout, stderr } = await lockstep(["validate", "."], { folder });
-    expect({ code, stdout }).toEqual({ code: 0, stdout: "5 objects in 1 stack, no problem\n" });
+    expect({ code, stdout }).toEqual({ code: 0, stdout: "5 objects in 1 stack, no errors\n" });
     expect(stderr.split("\n").filter((line) => line.includes("replicas"))).toEqual([
       expect.stringContaining(
         "web.yaml:3:1: spec.replicas of Deployment.apps/default/web counts only when the object is created: HorizontalPodAutoscaler.autoscaling/default/web sets it; leave it out",

@@ -88,7 +88,7 @@ describe("what only a real Gitea shows", () => {
     const port = here.open(repository, { surroundings: { token: reader.token } });
     expect(await port.findPullRequest(REQUEST)).toBeUndefined();
     expect(await refusalOf(port.createPullRequest(REQUEST))).toMatch(
-      /^forbidden: .*: the token may not open a pull request \(403: .+\): it has to read and write/,
+      /^forbidden: .*: the token lacks permission to open a pull request \(403: .+\): grant it read and write/,
     );
     await admin.ask("PATCH", `/repos/${repository}`, { private: true });
     expect(await refusalOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);

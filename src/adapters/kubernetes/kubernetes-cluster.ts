@@ -105,7 +105,7 @@ export class KubernetesCluster implements ClusterPort {
     if (found === undefined) {
       throw new ClusterError(
         "unknown-kind",
-        `${describeSelection(selection)}: the cluster serves no such kind`,
+        `${describeSelection(selection)}: the cluster does not serve this kind`,
       );
     }
     const { items } = await listPages(this.#client, {
@@ -177,7 +177,8 @@ export class KubernetesCluster implements ClusterPort {
     });
     if (servesKinds(ref.id)) this.#kindsChanged();
     // What is gone already was seen too late: the next look shows it.
-    if (answer.status === 404) throw new ClusterError("conflict", `${objectKey(ref.id)}: is gone`);
+    if (answer.status === 404)
+      throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
     if (answer.status >= 400) throw refusalOf(answer, ref);
   }
 
@@ -222,7 +223,7 @@ export class KubernetesCluster implements ClusterPort {
     const { items } = await listPages(this.#client, {
       path: resourcePath(await this.#kindOf(like), { namespace: like.id.namespace }),
       query: {},
-      what: `names of ${like.id.kind}`,
+      what: `list of ${like.id.kind} names`,
       accept: NAMES_ONLY,
       keep: (item) => ({ name: idOf(item).name }),
     });
@@ -254,7 +255,7 @@ export class KubernetesCluster implements ClusterPort {
     if (kind !== undefined) return kind;
     throw new ClusterError(
       "unknown-kind",
-      `${objectKey(ref.id)}: the cluster serves no ${ref.id.kind} in ${ref.apiVersion}`,
+      `${objectKey(ref.id)}: the cluster does not serve ${ref.id.kind} in ${ref.apiVersion}`,
     );
   }
 
