@@ -129,8 +129,9 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
   const errors = document.errors.filter((error) => !isTolerated(error));
   const [first, ...rest] = syntaxProblems(errors, lines);
   if (first !== undefined) {
-    const { line } = placeOf(lines, findOpening(document, errors[0]?.pos[0] ?? 0));
-    if (line >= first.line) return brokenDocument(first, ...rest);
+    const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
+    if (opening === undefined) return brokenDocument(first, ...rest);
+    const { line } = placeOf(lines, opening);
     const expected = `valid YAML up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
@@ -147,8 +148,8 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
 }
 
 /** Where the innermost quotes or brackets around an offset open. If they are never closed, the error shows only later. */
-function findOpening(document: Document.Parsed, offset: number): number {
-  let opening = offset;
+function findOpening(document: Document.Parsed, offset: number): number | undefined {
+  let opening: number | undefined;
   visit(document, {
     Node(_, node) {
       const isQuoted = isScalar(node) && node.type?.startsWith("QUOTE") === true;

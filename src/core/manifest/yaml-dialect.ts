@@ -21,45 +21,64 @@ export function* lexAsKubectl(written: string): Generator<string | typeof NEXT_J
   const text = written
     .replaceAll(/\r(?!\n)/g, "\n")
     .replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
-  const pieces = adjustScalars(createLexer().lex(text));
+  const pieces = unescapeApostrophes(createLexer().lex(text));
   yield* isJsonStream(text) ? separateObjects(pieces) : pieces;
 }
 
-/**
- * A lexer that ignores indentation inside quotes and brackets. The package has no option for this, so two of its
- * private methods are wrapped. Its version is pinned, and tests cover both.
- */
+/** Private members of the package's lexer, which has no options. Its version is pinned, and tests cover each use. */
+interface LexerInternals {
+  indentNext: number;
+  readonly flowLevel: number;
+  readonly peek: (length: number) => string;
+  parseQuotedScalar: () => Generator<string, string>;
+  parseFlowCollection: () => Generator<string, string>;
+  pushIndicators: () => Generator<string, number>;
+}
+
+/** A lexer that ignores indentation inside quotes and brackets, and reads the dash of `[cat, -]` as a string. */
 function createLexer(): Lexer {
   const lexer = new Lexer();
-  for (const name of ["parseQuotedScalar", "parseFlowCollection"]) {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private methods have no declared type
-    const strict = Reflect.get(lexer, name) as (this: Lexer) => Generator<string, string>;
-    Reflect.set(lexer, name, function* lenient(): Generator<string, string> {
-      const indent: unknown = Reflect.get(lexer, "indentNext");
-      Reflect.set(lexer, "indentNext", 0);
-      const state = yield* strict.call(lexer);
-      if (Reflect.get(lexer, "indentNext") === 0) Reflect.set(lexer, "indentNext", indent);
-      return state;
-    });
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
+  const internals = lexer as unknown as LexerInternals;
+  for (const name of ["parseQuotedScalar", "parseFlowCollection"] as const) {
+    const strict = internals[name].bind(lexer);
+    internals[name] = () => withoutIndent(internals, strict());
   }
+  const pushIndicators = internals.pushIndicators.bind(lexer);
+  internals.pushIndicators = () => unlessLoneDash(internals, pushIndicators());
   return lexer;
 }
 
-/** Reads the dash of `[cat, -]` as a string, and `\'` in double quotes as an apostrophe. */
-function* adjustScalars(pieces: Iterable<string>): Generator<string, void> {
-  let isScalar = false;
-  let hasDash = false;
+function* withoutIndent(
+  lexer: LexerInternals,
+  parse: Generator<string, string>,
+): Generator<string, string> {
+  const { indentNext } = lexer;
+  lexer.indentNext = 0;
+  const state = yield* parse;
+  lexer.indentNext ||= indentNext;
+  return state;
+}
+
+function* unlessLoneDash(
+  lexer: LexerInternals,
+  push: Generator<string, number>,
+): Generator<string, number> {
+  return lexer.flowLevel > 0 && /^-[,\]}]/.test(lexer.peek(2)) ? 0 : yield* push;
+}
+
+/** Reads `\'` in double quotes as an apostrophe. Padding keeps the columns of what follows. */
+function* unescapeApostrophes(pieces: Iterable<string>): Generator<string, void> {
+  let previous = "";
   for (const piece of pieces) {
-    if (hasDash) yield* /^[,\]}]$/.test(piece) ? [CST.SCALAR, "-"] : ["-"];
-    hasDash = piece === "-" && !isScalar;
-    if (!isScalar && piece.startsWith('"') && piece.includes("\\'")) {
-      const plain = piece.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair));
-      yield plain;
-      if (plain !== piece) yield " ".repeat(piece.length - plain.length);
-    } else if (!hasDash) yield piece;
-    isScalar = piece === CST.SCALAR;
+    const isEscaped = previous !== CST.SCALAR && piece.startsWith('"') && piece.includes("\\'");
+    const plain = isEscaped
+      ? piece.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
+      : piece;
+    yield plain;
+    if (plain !== piece) yield " ".repeat(piece.length - plain.length);
+    previous = piece;
   }
-  if (hasDash) yield "-";
 }
 
 function* separateObjects(
