@@ -23,7 +23,7 @@ export interface Credentials {
   /** Origin and base path, without a slash at the end. */
   readonly server: string;
   /** The kubeconfig context that was used. */
-  readonly context?: string;
+  readonly context?: string | undefined;
   readonly tls: TlsMaterial;
   /** Authorization and impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;

@@ -75,7 +75,7 @@ interface Walk {
  */
 export function convertYaml(
   root: unknown,
-  aliasedLengthMax: number,
+  aliasedLengthMax: number = Number.POSITIVE_INFINITY,
 ): {
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
