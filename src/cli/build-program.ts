@@ -98,7 +98,7 @@ function addCommands(program: Program): void {
   program
     .command("plan")
     .description("show what a sync would do, without writing anything")
-    .option("--ref <branch or commit>", "plan another branch or commit of the same repository")
+    .option("--ref <ref>", "plan another branch, tag or commit of the same repository")
     .option("--path <folder>", "plan a local folder instead of the stack's source");
   program
     .command("graph")

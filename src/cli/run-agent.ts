@@ -5,6 +5,7 @@ import type { AgentConfig, Listen } from "../core/config/agent-config.ts";
 import { maskCredentials } from "../core/report/mask-credentials.ts";
 import { reportPaths } from "../core/report/report-paths.ts";
 import type { StackStatus } from "../core/report/status-document.ts";
+import { describeRef } from "../core/source/ref.ts";
 import { isOff } from "../core/wording/is-off.ts";
 import type { LoadedConfig } from "./load-config.ts";
 import type { Outside, RunningEmbedded } from "./outside.ts";
@@ -104,9 +105,9 @@ async function startEmbedded(
 /** What is followed, and where to look. */
 function tellStart({ config, stacks }: LoadedConfig, { log }: Outside): void {
   for (const { name, source } of stacks) {
-    const { branch, path } = source;
+    const { path } = source;
     const folder = path === "." ? "" : `, folder ${path}`;
-    log.info(`tracking branch ${branch} of ${maskCredentials(source.url)}${folder}`, {
+    log.info(`tracking ${describeRef(source)} of ${maskCredentials(source.url)}${folder}`, {
       stack: name,
     });
   }

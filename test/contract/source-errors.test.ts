@@ -46,8 +46,9 @@ test.each(["GET", "POST"])(
   "an ERR packet in the response to a %s is quoted and masked",
   async (method) => {
     world.server.intercept = (request, response) => {
-      if (request.method === method)
+      if (request.method === method) {
         response.end(renderPktLine(`ERR ${token} is over its quota\n`));
+      }
       return request.method === method;
     };
     expect(await refusalOf(world.openSource(url, { token }).findTip())).toMatch(

@@ -34,7 +34,7 @@ function sourceOf(url: string): Parameters<typeof openLedger>[0] {
 }
 
 function surroundings(): Parameters<typeof openLedger>[2] {
-  const none = { token: undefined, httpsProxy: undefined, noProxy: undefined };
+  const none = { token: undefined, httpsProxy: undefined, noProxy: undefined, searchPath: "" };
   return { workDir: join(folder, "work"), configFolder: folder, clock: hurriedClock, ...none };
 }
 

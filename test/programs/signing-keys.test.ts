@@ -29,7 +29,7 @@ describe("a key that cannot sign", () => {
     ];
     expect(new Set(await Promise.all(keys.map(async ({ path }) => refusal(path))))).toEqual(
       new Set([
-        'no-signature: … has a passphrase, and nobody is there to type it: take it off with ssh-keygen -p -N "", or name another key',
+        'no-signature: … has a passphrase: remove it with ssh-keygen -p -N "", or use another key',
       ]),
     );
   });
@@ -41,7 +41,7 @@ describe("a key that cannot sign", () => {
       pem,
       generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" }),
     );
-    const words = "no-signature: … is a public key: name the private one in reports.signingKeyFile";
+    const words = "no-signature: … is a public key: set reports.signingKeyFile to the private key";
     expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([words, words]);
   });
 
@@ -50,19 +50,19 @@ describe("a key that cannot sign", () => {
     const { privateKey } = generateKeyPairSync("ed448");
     await writeFile(path, privateKey.export({ type: "pkcs8", format: "pem" }));
     expect(await refusal(path)).toBe(
-      'no-signature: … is of a type that does not sign: make one with ssh-keygen -t ed25519 -N ""',
+      'no-signature: … has an unsupported type: create a key with ssh-keygen -t ed25519 -N ""',
     );
   });
 
   test.each([
-    ["empty", "", "is no private key in the form of OpenSSH or PKCS#8"],
-    ["of PuTTY", "PuTTY-User-Key-File-3: ssh-ed25519\n", "is no private key in the form of"],
-    ["of OpenPGP", "-----BEGIN PGP PRIVATE KEY BLOCK-----\n", "is no private key in the form of"],
-    ["cut PEM", "-----BEGIN PRIVATE KEY-----\nMC4CAQ\n-----END PRIVATE KEY-----\n", "is damaged"],
+    ["empty", "", "is not an OpenSSH or PKCS#8 private key"],
+    ["of PuTTY", "PuTTY-User-Key-File-3: ssh-ed25519\n", "is not an OpenSSH"],
+    ["of OpenPGP", "-----BEGIN PGP PRIVATE KEY BLOCK-----\n", "is not an OpenSSH"],
+    ["cut PEM", "-----BEGIN PRIVATE KEY-----\nMC4CAQ\n-----END PRIVATE KEY-----\n", "is corrupt"],
     [
       "other bytes",
       "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n",
-      "is damaged",
+      "is corrupt",
     ],
   ])("%s", async (what, text, words) => {
     const path = join(folder, what);
@@ -98,9 +98,11 @@ describe("a key that cannot sign", () => {
     const path = join(folder, "later");
     const sign = openCommitSigner(path);
     expect(await refusal(path)).toBe(
-      "no-signature: … is not there: correct reports.signingKeyFile, or put the key there",
+      "no-signature: … does not exist: check reports.signingKeyFile",
     );
-    expect(await refusal(folder)).toBe("no-signature: … is a folder: name the file in it");
+    expect(await refusal(folder)).toBe(
+      "no-signature: … is a folder: set reports.signingKeyFile to the key file",
+    );
     const { path: made } = await makeSshKey(folder, ["-t", "ed25519", "-a", "5"]);
     await writeFile(path, await readFile(made));
     await chmod(path, 0o644);

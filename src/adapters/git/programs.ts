@@ -20,8 +20,9 @@ export async function requireProgram(
         () => true,
         () => false,
       )
-    )
+    ) {
       return path;
+    }
   }
   throw new SourceError("program-missing", `${name} is not on the PATH; ${INSTALL[name]}`);
 }

@@ -41,8 +41,9 @@ export function translateNetworkError(
   const name = nameOf(error);
   if (name === undefined) return undefined;
   const proxyFault = findProxyFault(error, httpsProxy);
-  if (proxyFault !== undefined)
+  if (proxyFault !== undefined) {
     return new SourceError("unreachable", `${where}: ${proxyFault}`, error);
+  }
   if (TIMED_OUT.has(name) || name === "TimeoutError") {
     return new SourceError("timed-out", `${where}: the request timed out (${name})`, error);
   }

@@ -127,8 +127,9 @@ export class UndiciHttp implements Transport {
   }
 
   async #send(exchange: Exchange): Promise<Dispatcher.ResponseData> {
-    if (this.#isClosed)
+    if (this.#isClosed) {
       throw new SourceError("unreachable", `${this.#access.url}: the connection is closed`);
+    }
     this.#dispatcher ??= await this.#connect();
     const isOurOrigin = exchange.url.origin === this.#origin;
     const authorization = isOurOrigin ? await this.#authorization() : {};

@@ -40,8 +40,9 @@ export class CommitVerifier {
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
     if (this.#verified.get(commit) === keys) return;
     const fault = await this.#findFault(splitSignature(await store.read(commit, "commit")), keys);
-    if (fault !== undefined)
+    if (fault !== undefined) {
       throw new SourceError("unverified-commit", `commit ${commit} ${fault}`);
+    }
     this.#verified.set(commit, keys);
   }
 
@@ -55,8 +56,9 @@ export class CommitVerifier {
       return "has a signature that is neither SSH nor OpenPGP";
     }
     const files = { signature, keys: isSsh ? trusted.allowedSigners : trusted.keyring };
-    if (files.keys.length === 0)
+    if (files.keys.length === 0) {
       return `${UNTRUSTED}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
+    }
     const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
     const findFault = isSsh ? findSshFault : findOpenPgpFault;
     return await withPrivateFiles(workDir, files, async (cwd) =>
@@ -85,8 +87,9 @@ async function findSshFault(run: Run): Promise<string | undefined> {
   const found = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
   const signature = ["-n", "git", "-s", "signature"];
   for (const principal of found.isOk ? found.stdout.trim().split("\n") : []) {
-    if ((await run("-Y", "verify", "-f", "keys", "-I", principal, ...signature)).isOk)
+    if ((await run("-Y", "verify", "-f", "keys", "-I", principal, ...signature)).isOk) {
       return undefined;
+    }
   }
   const checked = await run("-Y", "check-novalidate", ...signature);
   return checked.isOk ? untrusted(/SHA256:\S+/.exec(checked.stdout)?.[0]) : ALTERED;

@@ -80,8 +80,9 @@ export class SshTransport implements Transport {
   async #request(request: GitHttpRequest, budget: ExchangeBudget): Promise<GitHttpResponse> {
     const ok = { url: request.url, statusCode: 200, statusMessage: "" };
     if (request.method === "POST") {
-      if (this.#session === undefined)
+      if (this.#session === undefined) {
         throw new Error("a Git request came before the advertisement");
+      }
       const chunks = await this.#session.request(await bytesOf(request.body), budget);
       return { ...ok, headers: {}, body: bodyFrom(chunks) };
     }
