@@ -1,4 +1,4 @@
-import { expect, type TestContext } from "vitest";
+import { assert, type TestContext } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { auditMark } from "./audit-log.ts";
@@ -38,7 +38,7 @@ export class HookStack {
   /** Syncs until nothing moves, checks the verdict, and returns the writes since the last call. */
   async sync({ inSync } = { inSync: true }): Promise<readonly string[]> {
     const status = await this.agent.sync();
-    expect(status.inSync, JSON.stringify(status)).toBe(inSync);
+    assert.equal(status.inSync, inSync, JSON.stringify(status));
     return this.writes();
   }
 

@@ -45,17 +45,26 @@ export function findHookHold({ cases }: World): string | undefined {
 
 /** Unfinished runs that a task must not overlap: its own, and those of hooks that Git has since renamed or removed. */
 export function findEarlierRuns(item: ObjectCase, world: World): readonly ObjectId[] {
-  const orphans = [...world.look.members].filter((key) => !world.cases.has(key));
-  return [item.key, ...orphans].flatMap((key) => findActiveTask(key, world) ?? []);
+  const orphans =
+    activeOrphans.get(world) ??
+    [...world.look.members]
+      .filter((key) => !world.cases.has(key))
+      .flatMap((key) => findActiveTask(key, world) ?? []);
+  activeOrphans.set(world, orphans);
+  const own = findActiveTask(item.key, world);
+  return own === undefined ? orphans : [own, ...orphans];
 }
+
+const activeOrphans = new WeakMap<World, readonly ObjectId[]>();
 
 /** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
 export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefined {
   const sighting = world.look.sightings.get(key);
   if (sighting?.kind !== "present") return undefined;
   const { object } = sighting;
-  if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running")
+  if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
     return undefined;
+  }
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const pods = ref.id.kind === "Pod" ? [object] : (world.look.readings.get(key)?.pods ?? []);
   return pods.length > 0 && pods.every(cannotStart) && isFresh(world, [ref]) ? undefined : ref.id;

@@ -133,8 +133,9 @@ function describeTask(item: ObjectCase, run: Run | undefined, look: Look): Objec
 
 function findDeleteTime({ manifest, live }: ObjectCase, run: Run): number | undefined {
   if (!isOfRun(live, run)) return undefined;
-  if (manifest.hook?.deleteWhen[run.status === "complete" ? "complete" : "failed"] === true)
+  if (manifest.hook?.deleteWhen[run.status === "complete" ? "complete" : "failed"] === true) {
     return 0;
+  }
   const ttlMs = shortTtlMsOf(manifest.body);
   return ttlMs === undefined ? undefined : run.endedAtMs + ttlMs;
 }
@@ -154,8 +155,9 @@ function describeSupport(item: ObjectCase, hook: Hook, context: SupportContext):
     hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
   if (isDisposable && !context.hasOpenTask) return asDone(item, { status: "idle", deleteAtMs: 0 });
   const isMissing = item.live === undefined || isTerminating(item.live);
-  if (!isSupportDue(item, hook, context) && !(isUsed && isMissing))
+  if (!isSupportDue(item, hook, context) && !(isUsed && isMissing)) {
     return asDone(item, { status: "idle" });
+  }
   return { ...(isDisposable && isMissing ? asNew(item) : item), hook: { status: "managed" } };
 }
 

@@ -12,8 +12,9 @@ export function findKeepReason(
   { desired, nowMs, rules, siblings }: Look,
 ): string | undefined {
   const id = idOf(object);
-  if (desired.skipped?.has(objectKey(id)) === true)
+  if (desired.skipped?.has(objectKey(id)) === true) {
     return "Git marks it with argocd.argoproj.io/hook: Skip";
+  }
   const sibling = siblings.find(({ keys }) => keys?.has(objectKey(id)) === true);
   if (sibling !== undefined) return `it moves to the stack ${sibling.name}`;
   const { skip } = findSkip(object, rules, nowMs);

@@ -44,8 +44,9 @@ async function play(killAt: number): Promise<{ events: string[]; writes: number 
     if (!/^(?:apply|delete) /.test(line)) return;
     seen.writes += 1;
     if (seen.writes === killAt) throw KILLED;
-    if (line.startsWith("apply") && !line.includes("lockstep-"))
+    if (line.startsWith("apply") && !line.includes("lockstep-")) {
       seen.events.push(line.replace(/.*\//, ""));
+    }
   };
   for (const version of ["1", "2", "1"]) {
     world.source.commit({

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, expect, it } from "vitest";
 import { buildGraph } from "../../../../src/core/graph/build-graph.ts";
 import type { Graph } from "../../../../src/core/graph/edge.ts";
