@@ -27,6 +27,7 @@ import { connectKubernetes } from "./adapters/kubernetes/connect-kubernetes.ts";
 import { createLog } from "./adapters/log/create-log.ts";
 import { openLogOutlet } from "./adapters/log/open-log-outlet.ts";
 import { createMetrics } from "./adapters/metrics/create-metrics.ts";
+import { openRenderers } from "./adapters/render/renderers.ts";
 import { makeSetup } from "./agent/make-setup.ts";
 import { openStack } from "./agent/open-stack.ts";
 import type { Stack } from "./agent/stack.ts";
@@ -157,6 +158,8 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       openWholeStack({ config, stack, configFolder, version, preview }),
     openSource: (config, stack) =>
       openSource(stack.source, surroundingsOf(config, stack, configFolder)),
+    openRenderers: (config, stack) =>
+      openRenderers(stack, surroundingsOf(config, stack, configFolder), process.env),
     findFolder: openFolder,
     openWorkTree: async (stacks, typed) =>
       chooseWorkTree(stacks, typed, { configFolder, workingFolder: process.cwd() }),
@@ -221,6 +224,8 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     version,
     sha256,
     family,
+    openRenderers: (each) =>
+      openRenderers(each, surroundingsOf(config, each, configFolder), process.env),
     openSibling: (sibling) =>
       openPreviewed(
         sibling.source,

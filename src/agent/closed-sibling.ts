@@ -31,8 +31,8 @@ export async function readClosedSibling(stack: Stack, sibling: SiblingSetup): Pr
       closed.desired = before;
       return;
     }
-    const { cluster } = stack.setup.ports;
-    const parsed = await checkOut(tip, describeCheckOut(sibling, { ...closed, cluster }));
+    const { cluster, clock } = stack.setup.ports;
+    const parsed = await checkOut(tip, describeCheckOut(sibling, { ...closed, cluster, clock }));
     if (!parsed.ok) {
       tell(stack, sibling, { code: "problem", message: describeProblems(tip, parsed.problems) });
       return;

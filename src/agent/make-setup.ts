@@ -6,6 +6,7 @@ import type { IgnoreRule } from "../core/released/ignore-rule.ts";
 import { compileTemplates } from "../core/restart/compile-templates.ts";
 import type { RestartRules } from "../core/restart/restart-rules.ts";
 import { compileHealth } from "../core/rollout/compile-health.ts";
+import type { Renderer } from "../ports/renderer.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import type { SiblingSetup, Stack, StackPorts, StackSetup } from "./stack.ts";
 
@@ -18,6 +19,7 @@ interface SetupOutside {
   readonly family: Map<string, Stack>;
   /** The repository of another stack of the config. @throws {SourceError} */
   readonly openSibling: (sibling: StackConfig) => SourcePort;
+  readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
 function compileIgnoreRule({ manager, until, ...rule }: WrittenIgnoreRule): IgnoreRule {
@@ -81,13 +83,14 @@ export function makeSetup(
     earlierParents,
     setOf: (name) => applySetId(parentId(name, config.agent.namespace), outside.sha256),
     ports: outside.ports,
+    renderers: outside.openRenderers(stack),
   };
 }
 
 function makeSibling(
   config: AgentConfig,
   sibling: StackConfig,
-  { sha256, openSibling }: SetupOutside,
+  { sha256, openSibling, openRenderers }: SetupOutside,
 ): SiblingSetup {
   const { namespace } = config.agent;
   const parent = parentId(sibling.name, namespace);
@@ -100,5 +103,6 @@ function makeSibling(
     config: sibling,
     parent,
     openSource: () => openSibling(sibling),
+    renderers: openRenderers(sibling),
   };
 }

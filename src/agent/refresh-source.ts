@@ -22,7 +22,7 @@ export async function refreshTip(stack: Stack): Promise<boolean> {
   const { source, log } = stack.setup.ports;
   try {
     const tip = await source.findTip();
-    stack.refusals.delete("source");
+    if (tip !== stack.unreadableTip) clearRefusal(stack);
     if (tip === stack.tip) return false;
     log.info("the branch moved", { stack: stack.setup.config.name, commit: tip });
     stack.tip = tip;
@@ -64,7 +64,7 @@ async function takeTurn(stack: Stack): Promise<void> {
 /** Checks a commit out. Its problems are kept only when it is the tip: those of an older one are nobody's news. */
 async function tryRevision(stack: Stack, commit: string): Promise<void> {
   const isTip = commit === stack.tip;
-  if (isTip && stack.refusedTip === commit) return;
+  if (isTip && stack.refusedTip === commit && !isRetryDue(stack)) return;
   try {
     const parsed = await checkOut(commit, checkOutOptions(stack));
     if (parsed.ok) {
@@ -79,11 +79,23 @@ async function tryRevision(stack: Stack, commit: string): Promise<void> {
     if (isTip) {
       stack.problems = parsed.ok ? [] : parsed.problems;
       stack.refusedTip = parsed.ok ? "" : commit;
+      stack.retryTipAtMs = parsed.ok ? undefined : parsed.retryAtMs;
     }
+    if (commit === stack.unreadableTip) clearRefusal(stack);
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
+    if (isTip) stack.unreadableTip = commit;
     noteRefusal(stack, error);
   }
+}
+
+function isRetryDue({ retryTipAtMs, setup }: Stack): boolean {
+  return retryTipAtMs !== undefined && retryTipAtMs <= setup.ports.clock.now();
+}
+
+function clearRefusal(stack: Stack): void {
+  stack.unreadableTip = undefined;
+  stack.refusals.delete("source");
 }
 
 /**
@@ -146,18 +158,24 @@ async function findRewrite(
 
 /** How a stack reads a commit. */
 export function checkOutOptions({ cache, setup }: Stack): CheckOutOptions {
-  const { config, parent, ports } = setup;
-  return describeCheckOut({ config, parent }, { ...ports, cache });
+  return describeCheckOut(setup, { ...setup.ports, cache });
 }
 
 /** How a commit of a stack is read, be the stack open or not. */
 export function describeCheckOut(
-  { config, parent }: Pick<StackSetup, "config" | "parent">,
-  { cluster, ...read }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster">,
+  { config, parent, renderers }: Pick<StackSetup, "config" | "parent" | "renderers">,
+  {
+    cluster,
+    ...read
+  }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
 ): CheckOutOptions {
   return {
     source: read.source,
     cache: read.cache,
+    renderers,
+    helm: config.helm,
+    capabilities: async () => undefined,
+    now: () => read.clock.now(),
     path: config.source.path,
     reportsPath: config.reports.path,
     defaultNamespace: config.namespace,

@@ -262,8 +262,9 @@ async function describeNothing(stack: Stack, options: PassOptions): Promise<Unti
 /** When something that was refused is tried again: the repository or cluster as a whole, or the first of the objects. */
 function retryTimeOf(stack: Stack): number | undefined {
   const nowMs = stack.setup.ports.clock.now();
+  const tipAtMs = stack.refusedTip === "" ? undefined : stack.retryTipAtMs;
   const whole = earliest(
-    stack.refusals.size > 0 ? nowMs + RETRY_MS : undefined,
+    stack.refusals.size > 0 ? nowMs + RETRY_MS : tipAtMs,
     endOfSuspension(findSuspension(stack)),
   );
   return [...stack.memory.values()]

@@ -26,6 +26,7 @@ interface SourceOptions {
   readonly cache: SourceCache;
   readonly path: string;
   readonly reportsPath: string;
+  readonly markers: readonly string[];
 }
 
 /** What to render of a commit. `unread` names all input that no renderer gets and that may define objects. */

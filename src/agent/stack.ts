@@ -27,6 +27,7 @@ import type { LedgerPort } from "../ports/ledger-port.ts";
 import type { LogPort } from "../ports/log-port.ts";
 import type { MetricsPort } from "../ports/metrics-port.ts";
 import type { OfferPorts } from "../ports/offer-ports.ts";
+import type { Renderer } from "../ports/renderer.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import type { OutsideAnswer } from "./ask-outside.ts";
 import type { ClosedSibling } from "./closed-sibling.ts";
@@ -58,6 +59,7 @@ export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "ear
   readonly parent: ObjectId;
   /** Its repository alone. @throws {SourceError} */
   readonly openSource: () => SourcePort;
+  readonly renderers: readonly Renderer[];
 }
 
 /** What does not change while a stack runs. */
@@ -79,6 +81,7 @@ export interface StackSetup {
   readonly family: Map<string, Stack>;
   readonly offerRules: OfferRules;
   readonly ports: StackPorts;
+  readonly renderers: readonly Renderer[];
 }
 
 /** What one read of a source taught for later passes. */
@@ -104,6 +107,10 @@ export interface Stack {
   unknownKinds: readonly { readonly group: string; readonly kind: string }[];
   /** The tip that was found to have problems: it is not parsed again before it moves. */
   refusedTip: string;
+  /** When `refusedTip` is checked out again, if its problems may go away without a new commit. */
+  retryTipAtMs?: number | undefined;
+  /** The tip whose checkout failed with the current source error, such as a registry outage. */
+  unreadableTip?: string | undefined;
   /** The revision of which it is known whether it follows the one before it in this cluster. */
   comparedRevision: string;
   lints: readonly { readonly where: string; readonly what: string }[];

@@ -1,22 +1,29 @@
 import { type CheckOut, checkOut } from "../agent/check-out.ts";
 import { openSourceCache } from "../agent/source-cache.ts";
-import type { StackConfig } from "../core/config/agent-config.ts";
+import type { AgentConfig, StackConfig } from "../core/config/agent-config.ts";
 import { compileTemplates } from "../core/restart/compile-templates.ts";
 import { compileHealth } from "../core/rollout/compile-health.ts";
 import type { SourcePort } from "../ports/source-port.ts";
+import type { Outside } from "./outside.ts";
 
 /** What Git says of each stack, without asking a cluster: which kinds have a namespace is left to the manifests. */
 export async function checkOutAll(
   stacks: readonly StackConfig[],
-  open: (stack: StackConfig) => SourcePort,
+  config: AgentConfig,
+  outside: Outside,
+  local?: ReadonlyMap<StackConfig, SourcePort | undefined>,
 ): Promise<readonly CheckOut[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      const source = open(stack);
+      const source = local?.get(stack) ?? outside.openSource(config, stack);
       try {
         return await checkOut(await source.findTip(), {
           source,
           cache: openSourceCache(),
+          renderers: outside.openRenderers(config, stack),
+          helm: stack.helm,
+          capabilities: async () => undefined,
+          now: outside.now,
           path: stack.source.path,
           reportsPath: stack.reports.path,
           defaultNamespace: stack.namespace,

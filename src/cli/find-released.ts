@@ -130,9 +130,7 @@ async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
   const { config } = scene.loaded;
   const gone = { outcome: "gone", message: "not found in the cluster" } as const;
   const value = { kind: "nothing", id: objectKey(id), ...gone } as const;
-  const checked = await checkOutAll(config.stacks, (stack) =>
-    scene.outside.openSource(config, stack),
-  );
+  const checked = await checkOutAll(config.stacks, config, scene.outside);
   const known: ObjectId[] = [];
   for (const [index, each] of checked.entries()) {
     const stack = config.stacks[index];
@@ -215,9 +213,7 @@ async function findInGit(
   config: StackConfig,
   { loaded, outside }: Scene,
 ): Promise<Parsed<Released>> {
-  const [checked] = await checkOutAll([config], (stack) =>
-    outside.openSource(loaded.config, stack),
-  );
+  const [checked] = await checkOutAll([config], loaded.config, outside);
   if (checked?.ok !== true) return { ok: false, problems: checked?.problems ?? [] };
   const { manifests, revision } = checked.value.desired;
   const { id } = released.ref;

@@ -5,6 +5,7 @@ import type { Parsed } from "../core/problem.ts";
 import type { DemoStage } from "../ports/demo-stage.ts";
 import type { LeasePort } from "../ports/lease-port.ts";
 import type { LogPort } from "../ports/log-port.ts";
+import type { Renderer } from "../ports/renderer.ts";
 import type { SchedulePort } from "../ports/schedule-port.ts";
 import type { LocalPath, SourcePort } from "../ports/source-port.ts";
 import type { WorkTreePort } from "../ports/work-tree-port.ts";
@@ -51,6 +52,7 @@ export interface Outside {
   ) => Promise<OpenedStack>;
   /** The repository alone. @throws {SourceError} */
   readonly openSource: (config: AgentConfig, stack: StackConfig) => SourcePort;
+  readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
   /** A folder of the working tree in place of a repository, opened anew at each call; or what is wrong with its name. */
   readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**

@@ -195,7 +195,7 @@ async function graph(
   { config, stacks }: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
-  const checked = await checkOutAll(stacks, (stack) => outside.openSource(config, stack));
+  const checked = await checkOutAll(stacks, config, outside);
   const problems = checked.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return showProblems(command, problems, outside);
   const values = checked.flatMap((each, index) => {

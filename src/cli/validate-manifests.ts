@@ -38,10 +38,7 @@ export async function validateManifests(
       return [{ ...stack, source }, opened?.source];
     }),
   );
-  const checked = await checkOutAll(
-    [...local.keys()],
-    (stack) => local.get(stack) ?? outside.openSource(config, stack),
-  );
+  const checked = await checkOutAll([...local.keys()], config, outside, local);
   const values = checked.flatMap((each) => (each.ok ? [each.value] : []));
   const remarks = values.flatMap(({ lints, desired }) => [
     ...lints,

@@ -96,6 +96,7 @@ describe("the law: nothing throws on arbitrary YAML text", () => {
             { path: "k/kustomization.yaml", kind: "file", oid: "k" },
           ];
           const selected = selectFiles(entries, {
+            markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
             path: ".",
             reportsPath: "reports",
             textOf: (each) => (each.includes("link") ? target : text),

@@ -15,6 +15,7 @@ import type { ClockPort } from "../../src/ports/clock-port.ts";
 import { FakeLedger } from "../support/fake-ledger.ts";
 import { FakeSource } from "../support/fake-source.ts";
 import { digest } from "../support/look-builder.ts";
+import { PLAIN_RENDERERS } from "../support/plain-renderers.ts";
 import type { Commit } from "./commit.ts";
 import type { SimObject } from "./sim-object.ts";
 import { Killed, type SimPort } from "./sim-port.ts";
@@ -70,6 +71,7 @@ export function startAgent(
   const source = new FakeSource();
   const setup = makeSetup(config, stackConfig, {
     ports: portsOf({ port: process.port, source }, clock),
+    openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
     sha256: (text) => hash("sha256", text, "base64url"),
     family: new Map(),

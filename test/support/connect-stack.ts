@@ -7,6 +7,7 @@ import { chooseCommitter } from "../../src/adapters/git/choose-committer.ts";
 import { openLedger } from "../../src/adapters/git/open-ledger.ts";
 import { openSource } from "../../src/adapters/git/open-source.ts";
 import { connectKubernetes } from "../../src/adapters/kubernetes/connect-kubernetes.ts";
+import { openRenderers } from "../../src/adapters/render/renderers.ts";
 import { makeSetup } from "../../src/agent/make-setup.ts";
 import { openStack } from "../../src/agent/open-stack.ts";
 import type { Stack } from "../../src/agent/stack.ts";
@@ -15,6 +16,7 @@ import type { ClockPort } from "../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../src/ports/lease-port.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
+import { pathWith } from "../real/programs.ts";
 
 /** How the stack reaches the repository that the test commits to. */
 export interface WrittenSource {
@@ -117,6 +119,13 @@ export function connectStack(to: StackConnection): {
       version: "0.0.0-test",
       sha256: (value) => createHash("sha256").update(value).digest("base64url"),
       family: to.family,
+      openRenderers: (each) =>
+        openRenderers(each, surroundings, {
+          // A getter, so that only tests that render need the programs.
+          get PATH() {
+            return pathWith("helm", "kustomize", "sops");
+          },
+        }),
       openSibling: ({ name, source }) =>
         openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
     }),

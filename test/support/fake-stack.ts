@@ -5,6 +5,7 @@ import { openStack } from "../../src/agent/open-stack.ts";
 import type { Stack } from "../../src/agent/stack.ts";
 import { parseConfig } from "../../src/core/config/parse-config.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
+import type { Renderer } from "../../src/ports/renderer.ts";
 import { FakeClock } from "./fake-clock.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { FakeExternal } from "./fake-external.ts";
@@ -12,6 +13,7 @@ import { FakeForge } from "./fake-forge.ts";
 import { FakeLedger } from "./fake-ledger.ts";
 import { FakeSource } from "./fake-source.ts";
 import { digest } from "./look-builder.ts";
+import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
 /** The stack `shop` of the real agent code with everything outside of it in memory. */
 export interface FakeStack {
@@ -39,6 +41,7 @@ export function openFakeStack(
     readonly config?: readonly string[];
     readonly like?: FakeStack;
     readonly name?: string;
+    readonly renderers?: readonly Renderer[];
     /** Another stack of the config, by name, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The stacks that are open. */
@@ -69,6 +72,7 @@ export function openFakeStack(
     version: "0.0.0-test",
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
     family: written.family ?? new Map<string, Stack>(),
+    openRenderers: () => written.renderers ?? PLAIN_RENDERERS,
     openSibling: () => written.sibling?.source ?? source,
   });
   const stack = openStack(setup);

@@ -14,9 +14,10 @@ const LINKED_FOLDERS_MAX = 1_000;
 
 const MANIFEST_FILE = /\.(?:yaml|yml|json)$/i;
 export const KUSTOMIZATION_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization)$/;
-const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 
 export interface SelectOptions {
+  /** File names that give a whole folder to a renderer, such as `Chart.yaml`. */
+  readonly markers: readonly string[];
   /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
   /** Where drift reports are written: never source. */
@@ -29,10 +30,8 @@ export interface SelectOptions {
 export interface Selection {
   /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
-  /** Folders to build with kustomize; `.` for the repository's root. */
-  readonly kustomizeRoots: readonly string[];
-  /** Folders to render with Helm. */
-  readonly chartRoots: readonly string[];
+  /** The marker file of each folder that is built on its own. */
+  readonly builds: readonly SelectedFile[];
   /** Files that no renderer reads. Their content decides whether they hold pruning. */
   readonly unclaimed: readonly SelectedFile[];
   /** Input that is not read and holds pruning. */
@@ -54,8 +53,7 @@ interface Found {
 
 const NOTHING: Selection = {
   plain: [],
-  kustomizeRoots: [],
-  chartRoots: [],
+  builds: [],
   unclaimed: [],
   unread: [],
   problems: [],
@@ -82,7 +80,7 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
     const expected = "source.path to name a folder or file with manifests";
     return { ...NOTHING, problems: [{ where: path, what, expected }] };
   }
-  return isBuildFile(path)
+  return isBuildFile(path, options)
     ? selectFolder(folderOf(target.entry.path), tree, options)
     : { ...NOTHING, plain: [{ path, entry: target.entry }] };
 }
@@ -94,8 +92,8 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const files = found.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
-  const built = builtFolders(files);
-  const { kustomizations, chartRoots } = findBuilds(files, options);
+  const built = builtFolders(files, options);
+  const { kustomizations, others } = findBuilds(files, options);
   const excess = [
     ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
     ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
@@ -106,8 +104,12 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const fault = "the kustomization in a parent folder does not refer to this one";
   return {
     plain: loose.filter(isManifest),
-    kustomizeRoots: roots,
-    chartRoots,
+    builds: [
+      ...files.filter(
+        ({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path)),
+      ),
+      ...others,
+    ],
     unclaimed: loose.filter((file) => !isManifest(file) && !isInert(file.path)),
     unread: [...found.flatMap(findUnread), ...unused.map((where) => ({ where, fault }))],
     problems: found.flatMap(findLinkProblem),
@@ -117,21 +119,21 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
 /** The outermost build file decides which tool owns a folder. Beside a chart, a kustomization wins. */
 function findBuilds(
   files: readonly SelectedFile[],
-  { textOf }: SelectOptions,
+  options: SelectOptions,
 ): {
   readonly kustomizations: ReadonlyMap<string, string>;
-  readonly chartRoots: readonly string[];
+  readonly others: readonly SelectedFile[];
 } {
-  const built = builtFolders(files);
+  const built = builtFolders(files, options);
   const texts = new Map(
     files
       .filter(({ path }) => KUSTOMIZATION_FILE.test(path))
-      .map(({ path, entry }) => [folderOf(path), textOf(entry.path) ?? ""]),
+      .map(({ path, entry }) => [folderOf(path), options.textOf(entry.path) ?? ""]),
   );
-  const charts = new Set([...built].filter((each) => !texts.has(each) && !isInside(each, built)));
+  const owned = new Set([...built].filter((each) => !texts.has(each) && !isInside(each, built)));
   return {
-    kustomizations: new Map([...texts].filter(([folder]) => !isInside(folder, charts))),
-    chartRoots: [...charts],
+    kustomizations: new Map([...texts].filter(([folder]) => !isInside(folder, owned))),
+    others: files.filter(({ path }) => isBuildFile(path, options) && owned.has(folderOf(path))),
   };
 }
 
@@ -160,7 +162,7 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
     }
     const isIgnored = findIgnored(ignoreFiles);
     const kept = listed.filter(({ shown, target }) => !isIgnored(shown, target.kind !== "file"));
-    const built = builtFolders(kept);
+    const built = builtFolders(kept, options);
     for (const each of kept.filter(({ path }) => !seen.has(path))) {
       const { path, shown, target } = each;
       seen.add(path);
@@ -193,16 +195,19 @@ function findLinkProblem({ path, target }: Found): readonly Problem[] {
   return [{ where: path, what, expected }];
 }
 
-function builtFolders(files: readonly { readonly path: string }[]): ReadonlySet<string> {
-  return new Set(files.flatMap(({ path }) => (isBuildFile(path) ? [folderOf(path)] : [])));
+function builtFolders(
+  files: readonly { readonly path: string }[],
+  options: SelectOptions,
+): ReadonlySet<string> {
+  return new Set(files.flatMap(({ path }) => (isBuildFile(path, options) ? [folderOf(path)] : [])));
 }
 
 function isInside(path: string, folders: ReadonlySet<string>): boolean {
   return foldersAbove(path).some((folder) => folders.has(folder));
 }
 
-function isBuildFile(path: string): boolean {
-  return KUSTOMIZATION_FILE.test(path) || CHART_FILE.test(path);
+function isBuildFile(path: string, { markers }: SelectOptions): boolean {
+  return markers.includes(path.slice(path.lastIndexOf("/") + 1));
 }
 
 function isManifest({ path }: { readonly path: string }): boolean {

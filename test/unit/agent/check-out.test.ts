@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { checkOut } from "../../../src/agent/check-out.ts";
 import { openSourceCache } from "../../../src/agent/source-cache.ts";
 import { FakeSource } from "../../support/fake-source.ts";
+import { PLAIN_RENDERERS } from "../../support/plain-renderers.ts";
 
 interface Meta {
   readonly name: string;
@@ -24,6 +25,10 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
   const checked = await checkOut(source.commit(files), {
     source,
     cache: openSourceCache(),
+    renderers: PLAIN_RENDERERS,
+    helm: { releaseName: "shop", valuesFiles: [], values: {} },
+    capabilities: async () => undefined,
+    now: () => 0,
     path: ".",
     reportsPath: "drift-reports",
     defaultNamespace: "shop",

@@ -102,6 +102,7 @@ function keysOfOther(stack: Stack, other: Stack, orphan: string): ReadonlySet<st
     earlierSets: new Set<string>(),
     config,
     parent,
+    renderers: [],
     openSource: () => ports.source,
   };
   const setup = { ...stack.setup, siblings: [sibling], family: new Map([["other", other]]) };

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { folderOf } from "../../../../src/core/manifest/folder-path.ts";
 import { isTextNeeded, selectFiles } from "../../../../src/core/manifest/select-files.ts";
 import type { TreeEntry } from "../../../../src/core/manifest/tree-entry.ts";
 
@@ -28,6 +29,7 @@ function brief(
   const { entries, texts } = treeOf(lines);
   const needed = new Set(entries.filter(isTextNeeded).map(({ path }) => path));
   const selected = selectFiles(entries, {
+    markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
     path: ".",
     reportsPath: "drift-reports",
     ...options,
@@ -36,11 +38,12 @@ function brief(
   if (selected.problems.length > 0) {
     return selected.problems.map(({ where, what }) => `${where}: ${what}`).join(" | ");
   }
-  const { plain, kustomizeRoots, chartRoots, unread } = selected;
+  const { plain, builds, unread } = selected;
   return [
     ...plain.map(({ path, entry }) => (entry.path === path ? path : `${path} = ${entry.path}`)),
-    ...kustomizeRoots.map((root) => `build ${root}`),
-    ...chartRoots.map((root) => `chart ${root}`),
+    ...builds.map(
+      ({ path }) => `${path.endsWith("Chart.yaml") ? "chart" : "build"} ${folderOf(path)}`,
+    ),
     ...unread.map(({ where, fault }) => `unread ${where}: ${fault}`),
   ].join(" | ");
 }

@@ -1,0 +1,156 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import pLimit from "p-limit";
+import { RenderError } from "../../../core/render/error.ts";
+import type { RenderedFile } from "../../../core/render/rendered-file.ts";
+import type { Host } from "../process/host.ts";
+import { type Exit, findProgram, type Program, runProgram } from "../process/program.ts";
+import { withScratch } from "../process/scratch.ts";
+import type { Sops } from "../sops/sops.ts";
+import { farTimeZone, findClockUse } from "./clock.ts";
+import { type Files, type Inputs, REPOSITORY } from "./inputs.ts";
+
+const BUILDS_AT_ONCE = 2;
+const MESSAGE_LENGTH_MAX = 2_000;
+/** Port 0 accepts no connection. Remote inputs are downloaded beforehand, so a program has no use for the network. */
+const DEAD_PROXY = "http://127.0.0.1:0";
+
+interface Build {
+  /** The file that the output and errors point to. */
+  readonly where: string;
+  readonly program: string;
+  /** Paths are relative to the scratch folder. */
+  readonly args: readonly string[];
+  readonly inputs: Inputs;
+  /** Templates can generate values, so the build runs twice. */
+  readonly hasTemplates: boolean;
+  /** The file and line that an error message of the program names. */
+  readonly locate?: (message: string) => string | undefined;
+}
+
+/** Runs a program on a copy of its inputs, without the agent's environment. */
+export class Builder {
+  readonly #host: Host;
+  readonly #sops: Sops;
+  readonly #queue = pLimit(BUILDS_AT_ONCE);
+
+  constructor(host: Host, sops: Sops) {
+    this.#host = host;
+    this.#sops = sops;
+  }
+
+  async find(program: Program, where: string): Promise<string> {
+    return findProgram(program, this.#host.variables, where);
+  }
+
+  async build(build: Build): Promise<RenderedFile> {
+    return this.#queue(async () => {
+      const { files, decrypted, secrets } = await build.inputs.load(this.#sops);
+      const isSecret = decrypted.size > 0;
+      const exits = await this.#runAll(build, files, decrypted);
+      const texts: string[] = [];
+      for (const exit of exits) {
+        if (!exit.ok) throw await this.#failure(build, exit.errors, isSecret ? files : undefined);
+        texts.push(exit.output.toString());
+      }
+      const [text = "", secondText = text] = texts;
+      return {
+        path: build.where,
+        text,
+        isBuilt: true,
+        hasExternalInputs: isSecret || build.hasTemplates,
+        ...(secondText === text ? {} : { secondText }),
+        ...(isSecret ? { secrets } : {}),
+      };
+    });
+  }
+
+  /**
+   * A program may quote a decrypted value in a form that no mask finds: cut short, escaped or encoded. So its message is
+   * shown only if the encrypted inputs produce the same one.
+   */
+  async #failure(
+    build: Build,
+    message: string,
+    encrypted: Files | undefined,
+  ): Promise<RenderError> {
+    const name = basename(build.program);
+    let shown = message.slice(-MESSAGE_LENGTH_MAX);
+    if (encrypted !== undefined) {
+      const [exit] = await this.#runAll({ ...build, hasTemplates: false }, encrypted, new Map());
+      if (exit?.ok !== false || exit.errors !== message) {
+        shown = "the message is hidden because it may contain decrypted values";
+      }
+    }
+    return new RenderError({
+      where: build.locate?.(message) ?? build.where,
+      what: `${name} failed: ${shown}`,
+      expected: `files that "${name} ${build.args[0]}" accepts`,
+    });
+  }
+
+  async #runAll(build: Build, stored: Files, decrypted: Files): Promise<readonly Exit[]> {
+    const { privateParents, scratchParents } = this.#host;
+    const files = new Map([...stored, ...decrypted]);
+    return withScratch(decrypted.size > 0 ? privateParents : scratchParents, async (folder) => {
+      await build.inputs.write(folder, files);
+      await mkdir(join(folder, "home"));
+      const first = this.#run(build, folder, "UTC");
+      const runs = build.hasTemplates
+        ? [first, this.#runAgain(build, folder, files, first)]
+        : [first];
+      // Both runs must end before their folder is removed.
+      await Promise.allSettled(runs);
+      return Promise.all(runs);
+    });
+  }
+
+  /** The second run sees another time, so that timestamps show up as generated values. */
+  async #runAgain(build: Build, folder: string, files: Files, first: Promise<Exit>): Promise<Exit> {
+    const use = findClockUse(files);
+    if (use === "none") return this.#run(build, folder, "UTC");
+    if (use === "absolute") {
+      await first;
+      await setTimeout(1_001 - (Date.now() % 1_000));
+    }
+    await writeFile(join(folder, "zone"), farTimeZone());
+    const shifted = await this.#run(build, folder, join(folder, "zone"));
+    // Go cannot parse or marshal such an offset, which a template may try.
+    return shifted.ok ? shifted : this.#run(build, folder, "UTC");
+  }
+
+  async #run({ program, args, where }: Build, cwd: string, zone: string): Promise<Exit> {
+    const home = join(cwd, "home");
+    const env = {
+      PATH: home,
+      HOME: home,
+      TMPDIR: home,
+      TZ: zone,
+      HTTP_PROXY: DEAD_PROXY,
+      HTTPS_PROXY: DEAD_PROXY,
+    };
+    const exit = await runProgram({
+      path: program,
+      args,
+      cwd,
+      env,
+      where,
+      timeoutMs: this.#host.timeoutMs,
+    });
+    return exit.ok ? exit : { ok: false, errors: cleanErrors(exit.errors, cwd) };
+  }
+}
+
+/** One line that is the same for the same mistake: no warnings, temporary paths, times or process ids. */
+function cleanErrors(errors: string, folder: string): string {
+  return errors
+    .slice(Math.max(0, errors.search(/^error: /im)))
+    .replaceAll(`${folder}/${REPOSITORY}/`, "")
+    .replaceAll(`${folder}/${REPOSITORY}`, ".")
+    .replaceAll(`${folder}/`, "")
+    .replace(/: unable to run: '.*|Use --debug flag.*/s, "")
+    .replace(/^[EFIW]\d{4} \S+ +\d+ \S+\] (?:"command failed" err=)?|^(?:error: )+/gim, "")
+    .replace(/\s+/g, " ")
+    .trim();
+}

@@ -1,0 +1,35 @@
+import { parseAllDocuments } from "yaml";
+import { isJsonObject, type JsonObject } from "../../../core/object/json.ts";
+import { RenderError } from "../../../core/render/error.ts";
+
+/** The mappings in a file that configures a build. Scalars stay text, so that version `1.10` keeps its zero. */
+export function readMappings(path: string, text: string): readonly JsonObject[] {
+  const documents = parseAllDocuments(text, {
+    schema: "failsafe",
+    customTags: ["null"],
+    merge: true,
+    uniqueKeys: false,
+    logLevel: "silent",
+  });
+  return documents.flatMap((document) => {
+    const [syntax] = document.errors;
+    try {
+      if (syntax !== undefined) throw syntax;
+      const value: unknown = document.toJS();
+      return isJsonObject(value) ? [value] : [];
+    } catch (error) {
+      const reason = error instanceof Error ? error.message.replace(/ at line \d.*/s, "") : "";
+      const where = `${path}:${syntax?.linePos?.[0].line ?? 1}`;
+      throw new RenderError({ where, what: `invalid YAML: ${reason}`, expected: "valid YAML" });
+    }
+  });
+}
+
+/** `path:line` of the first line outside a comment that contains `value`. */
+export function locateText(path: string, text: string, value: string): string {
+  for (let at = text.indexOf(value); at >= 0 && value !== ""; at = text.indexOf(value, at + 1)) {
+    const lines = text.slice(0, at).split("\n");
+    if (lines.at(-1)?.includes("#") === false) return `${path}:${lines.length}`;
+  }
+  return path;
+}

@@ -1,0 +1,129 @@
+import { createHash } from "node:crypto";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, posix } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import pLimit from "p-limit";
+import { foldersAbove } from "../../../core/manifest/folder-path.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import type { Sops } from "../sops/sops.ts";
+import { unpackChart } from "./archive.ts";
+import type { TreeFile } from "./tree.ts";
+
+const FILES_MAX = 50_000;
+const MIB_MAX = 256;
+const READS_AT_ONCE = 16;
+/** Synchronous writes of small files are several times faster; timers get a turn after this many. */
+const WRITES_PER_TURN = 200;
+
+/** The folder of a build that holds the files of the stack's repository. */
+export const REPOSITORY = "repository";
+
+/** `decrypt` applies only if the file is a SOPS file. `unpack` turns a chart archive into a folder. */
+type Treatment = "copy" | "decrypt" | "unpack";
+
+export type Files = ReadonlyMap<string, Buffer>;
+
+interface Loaded {
+  /** As they are in Git. */
+  readonly files: Files;
+  readonly decrypted: Files;
+  readonly secrets: readonly string[];
+}
+
+/** The files that one build may read, by their path in its scratch folder. Collecting them reads and downloads nothing. */
+export class Inputs {
+  readonly #where: string;
+  readonly #files = new Map<string, { readonly file: TreeFile; readonly treatment: Treatment }>();
+  readonly #links = new Map<string, string>();
+
+  constructor(where: string) {
+    this.#where = where;
+  }
+
+  add(path: string, file: TreeFile, treatment: Treatment = "copy"): void {
+    // A chart that is used twice copies its folder again, including a values file that must be decrypted.
+    if (this.#files.get(path)?.treatment === "decrypt") return;
+    this.#files.set(path, { file, treatment });
+    if (this.#files.size > FILES_MAX) throw this.#tooLarge(`${FILES_MAX} files`);
+  }
+
+  addText(path: string, text: string): void {
+    this.#files.set(path, {
+      file: { path, id: text, read: async () => Buffer.from(text) },
+      treatment: "copy",
+    });
+  }
+
+  addLink(path: string, target: string): void {
+    this.#links.set(path, posix.relative(posix.dirname(path), target) || ".");
+  }
+
+  /** The path in the repository of the file that the build sees at `path`. */
+  originOf(path: string): string | undefined {
+    return this.#files.get(path)?.file.path;
+  }
+
+  origins(): ReadonlySet<string> {
+    return new Set(Array.from(this.#files.values(), ({ file }) => file.path));
+  }
+
+  /** Identifies the inputs together with the arguments of the build. */
+  digest(args: readonly string[]): string {
+    const files = Array.from(this.#files, ([path, { file }]) => [path, file.path, file.id]);
+    return createHash("sha256")
+      .update(JSON.stringify([args, files, [...this.#links]]))
+      .digest("hex");
+  }
+
+  async load(sops: Sops): Promise<Loaded> {
+    const files = new Map<string, Buffer>();
+    const decrypted = new Map<string, Buffer>();
+    const limit = pLimit(READS_AT_ONCE);
+    let totalBytes = 0;
+    const reads = Array.from(this.#files, async ([path, { file, treatment }]) =>
+      limit(async () => {
+        const bytes = await file.read();
+        const parts =
+          treatment === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
+        for (const [name, part] of parts) {
+          totalBytes += part.length;
+          if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLarge(`${MIB_MAX} MiB`);
+          files.set(posix.join(path, name), part);
+        }
+        const plain = treatment === "decrypt" ? await sops.decrypt(file.path, bytes) : undefined;
+        if (plain !== undefined) decrypted.set(path, plain.bytes);
+        return plain?.secrets ?? [];
+      }),
+    );
+    // After all have settled, the first failure in input order wins, so a retry reports the same error.
+    await Promise.allSettled(reads);
+    return { files, decrypted, secrets: [...new Set((await Promise.all(reads)).flat())] };
+  }
+
+  async write(folder: string, files: Files): Promise<void> {
+    const paths = new Set([...files.keys(), ...this.#links.keys()]);
+    const clash = [...paths].find((path) =>
+      foldersAbove(path).some((each) => each === ".." || paths.has(each)),
+    );
+    if (clash !== undefined) {
+      const what = `cannot create ${clash}: part of its path is not a folder`;
+      throw new RenderError({ where: this.#where, what, expected: "a folder in that place" });
+    }
+    for (const parent of new Set(Array.from(paths, dirname))) {
+      mkdirSync(join(folder, parent), { recursive: true });
+    }
+    for (const [index, [path, bytes]] of [...files].entries()) {
+      writeFileSync(join(folder, path), bytes);
+      if (index % WRITES_PER_TURN === 0) await setImmediate();
+    }
+    // Links come last, so nothing is written through one.
+    for (const [path, target] of this.#links) {
+      if (!files.has(path)) symlinkSync(target, join(folder, path));
+    }
+  }
+
+  #tooLarge(limit: string): RenderError {
+    const what = `the build reads more than ${limit}`;
+    return new RenderError({ where: this.#where, what, expected: "several smaller builds" });
+  }
+}

@@ -1,0 +1,131 @@
+import { posix } from "node:path";
+import { folderOf } from "../../../core/manifest/folder-path.ts";
+import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+
+/** Symlinks on the way to one file. Linux has the same limit. */
+const LINKS_MAX = 40;
+
+export interface TreeFile {
+  /** What messages call the file. */
+  readonly path: string;
+  /** Changes whenever the content does. */
+  readonly id: string;
+  readonly read: () => Promise<Buffer>;
+}
+
+export interface Resolved {
+  /** Free of symlinks. */
+  readonly path: string;
+  /** `undefined` for a folder. */
+  readonly file: TreeFile | undefined;
+  /** The symlinks on the way, each with the path that it finally leads to. */
+  readonly links: ReadonlyMap<string, string>;
+}
+
+interface Lookup {
+  readonly where: string;
+  readonly written: string;
+  readonly links: Map<string, string>;
+  hops: number;
+}
+
+type Blobs = Pick<SourcePort, "readBytes">;
+
+/** One commit as a read-only file system that no path or symlink can leave. */
+export class Tree {
+  static readonly #indexed = new WeakMap<readonly TreeEntry[], Tree>();
+  readonly #blobs: Blobs;
+  readonly #entries: ReadonlyMap<string, TreeEntry>;
+  readonly #folders = new Map<string, Set<string>>();
+
+  /** All renders of a checkout share one index. */
+  static of(entries: readonly TreeEntry[], blobs: Blobs): Tree {
+    const tree = Tree.#indexed.get(entries) ?? new Tree(entries, blobs);
+    Tree.#indexed.set(entries, tree);
+    return tree;
+  }
+
+  private constructor(entries: readonly TreeEntry[], blobs: Blobs) {
+    this.#blobs = blobs;
+    this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
+    for (const entry of entries) {
+      for (let path = entry.path; path !== "."; path = folderOf(path)) {
+        const names = this.#folders.get(folderOf(path));
+        this.#folders.set(folderOf(path), (names ?? new Set<string>()).add(posix.basename(path)));
+        if (names !== undefined) break;
+      }
+    }
+  }
+
+  namesIn(folder: string): readonly string[] {
+    return [...(this.#folders.get(folder) ?? [])];
+  }
+
+  /**
+   * What a path that is written relative to `folder` names, if anything.
+   *
+   * @throws {RenderError} at `where` if the path leaves the repository or enters a submodule.
+   */
+  async find(folder: string, written: string, where: string): Promise<Resolved | undefined> {
+    const links = new Map<string, string>();
+    const path = await this.#walk(folder, posix.normalize(written), {
+      where,
+      written,
+      links,
+      hops: 0,
+    });
+    if (path === undefined) return undefined;
+    const id = this.#entries.get(path)?.oid;
+    const file = id === undefined ? undefined : { path, id, read: async () => this.#read(id) };
+    return { path, file, links };
+  }
+
+  /** As `find`, for a path that must exist. */
+  async get(folder: string, written: string, where: string): Promise<Resolved> {
+    const found = await this.find(folder, written, where);
+    if (found === undefined) throw invalidPath({ where, written }, "does not exist");
+    return found;
+  }
+
+  async getFile(folder: string, written: string, where: string): Promise<TreeFile> {
+    const { file } = await this.get(folder, written, where);
+    if (file === undefined) throw invalidPath({ where, written }, "is a folder, not a file");
+    return file;
+  }
+
+  async #read(oid: string): Promise<Buffer> {
+    const bytes = await this.#blobs.readBytes(oid);
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  async #walk(folder: string, relative: string, lookup: Lookup): Promise<string | undefined> {
+    if (relative.startsWith("/")) throw invalidPath(lookup, "leaves the repository");
+    let path = folder;
+    for (const name of relative.split("/")) {
+      path = posix.join(path, name);
+      if (path === "..") throw invalidPath(lookup, "leaves the repository");
+      const entry = this.#entries.get(path);
+      if (entry === undefined && !this.#folders.has(path)) return undefined;
+      if (entry?.kind === "submodule")
+        throw invalidPath(lookup, "is in a Git submodule, which is not fetched");
+      if (entry?.kind !== "symlink") continue;
+      lookup.hops += 1;
+      if (lookup.hops > LINKS_MAX) throw invalidPath(lookup, "is a symlink loop");
+      const target = await this.#walk(folderOf(path), String(await this.#read(entry.oid)), lookup);
+      if (target === undefined) return undefined;
+      lookup.links.set(path, target);
+      path = target;
+    }
+    return path;
+  }
+}
+
+function invalidPath(
+  { where, written }: Pick<Lookup, "where" | "written">,
+  reason: string,
+): RenderError {
+  const what = `${JSON.stringify(written.slice(0, 200))} ${reason}`;
+  return new RenderError({ where, what, expected: "a path to something in the repository" });
+}

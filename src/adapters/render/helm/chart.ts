@@ -1,0 +1,152 @@
+import { posix } from "node:path";
+import ignore from "ignore";
+import semver from "semver";
+import { type Json, listAt, textAt } from "../../../core/object/json.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import { locateText, readMappings } from "../build/document.ts";
+import type { Inputs } from "../build/inputs.ts";
+import type { Tree } from "../build/tree.ts";
+import type { Downloads } from "../remote/downloads.ts";
+
+/** Safe as a file name and as an argument. */
+export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
+
+interface Collector {
+  readonly tree: Tree;
+  readonly inputs: Inputs;
+  readonly downloads: Downloads;
+}
+
+interface Place {
+  /** In the repository. */
+  readonly folder: string;
+  /** In the build. */
+  readonly target: string;
+  /** The folders that led here, to detect cycles. */
+  readonly trail?: readonly string[];
+}
+
+interface ChartFile {
+  readonly path: string;
+  readonly text: string;
+  readonly value: Json;
+}
+
+/** Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`. Returns Chart.yaml. */
+export async function addChart(collector: Collector, place: Place): Promise<Json> {
+  const { tree } = collector;
+  const { folder } = place;
+  const trail = extendTrail(place);
+  await addFolder(collector, { ...place, trail: [] }, await readHelmIgnore(tree, place));
+  const chart = await readChartFile(tree, folder, "Chart.yaml");
+  const legacy = await readChartFile(tree, folder, "requirements.yaml");
+  const list = legacy.value === null ? chart : legacy;
+  const lock = await readChartFile(
+    tree,
+    folder,
+    list === chart ? "Chart.lock" : "requirements.lock",
+  );
+  const vendored = await listVendored(tree, folder);
+  for (const dependency of listAt(list.value, "dependencies")) {
+    const name = textAt(dependency, "name") ?? "";
+    const repository = textAt(dependency, "repository") ?? "";
+    const range = textAt(dependency, "version") ?? "";
+    const version = lockedVersion(lock.value, { name, repository, range }) ?? range;
+    // Helm itself reports a dependency that is invalid or missing.
+    if (repository === "" || !CHART_NAME.test(name)) continue;
+    if (vendored.some((each) => each.name === name && satisfies(each.version, range))) continue;
+    const where = locateText(list.path, list.text, `name: ${name}`);
+    const target = posix.join(place.target, "charts", name);
+    if (vendored.some((each) => each.name === name)) {
+      const what = `the copy of ${name} in charts/ does not have version ${range}`;
+      throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
+    }
+    if (repository.startsWith("file://")) {
+      const found = await tree.get(folder, repository.slice("file://".length), where);
+      await addChart(collector, { folder: found.path, target, trail });
+    } else {
+      const archive = collector.downloads.chart({ repository, name, version }, where);
+      collector.inputs.add(`${target}-${version}.tgz`, archive);
+    }
+  }
+  return chart.value;
+}
+
+/** Helm's ranges are those of npm, except that a comma may join two conditions. */
+export function satisfies(version: string, range: string): boolean {
+  const known = semver.validRange(range.replaceAll(",", " "), { loose: true });
+  return (
+    known === null || semver.satisfies(version, known, { loose: true, includePrerelease: true })
+  );
+}
+
+function lockedVersion(
+  lock: Json,
+  wanted: { readonly name: string; readonly repository: string; readonly range: string },
+): string | undefined {
+  return listAt(lock, "dependencies")
+    .filter(
+      (each) =>
+        textAt(each, "name") === wanted.name && textAt(each, "repository") === wanted.repository,
+    )
+    .map((each) => textAt(each, "version") ?? "")
+    .find((version) => satisfies(version, wanted.range));
+}
+
+async function listVendored(
+  tree: Tree,
+  folder: string,
+): Promise<readonly { readonly name: string; readonly version: string }[]> {
+  const charts = await tree.find(folder, "charts", folder);
+  if (charts === undefined) return [];
+  return Promise.all(
+    tree.namesIn(charts.path).map(async (entry) => {
+      const [, name, version] = /^(.+?)-(v?\d+\.\d+\.\d+.*)\.tgz$/.exec(entry) ?? [];
+      if (name !== undefined && version !== undefined) return { name, version };
+      const { value } = await readChartFile(tree, charts.path, `${entry}/Chart.yaml`);
+      return { name: textAt(value, "name") ?? "", version: textAt(value, "version") ?? "" };
+    }),
+  );
+}
+
+async function addFolder(
+  collector: Collector,
+  place: Place,
+  isIgnored: (target: string) => boolean,
+): Promise<void> {
+  const { tree, inputs } = collector;
+  const trail = extendTrail(place);
+  for (const name of tree.namesIn(place.folder)) {
+    const target = posix.join(place.target, name);
+    if (isIgnored(target)) continue;
+    const { path, file } = await tree.get(place.folder, name, posix.join(place.folder, name));
+    if (file === undefined) {
+      await addFolder(collector, { folder: path, target, trail }, isIgnored);
+    } else {
+      // A chart often holds the encrypted values of other environments, whose keys we lack.
+      const isUsed = name === "values.yaml" && tree.namesIn(place.folder).includes("Chart.yaml");
+      inputs.add(target, file, isUsed ? "decrypt" : "copy");
+    }
+  }
+}
+
+/** Ignored files are not inputs. Helm treats `!` differently from Git, so a file that uses it is left to Helm. */
+async function readHelmIgnore(tree: Tree, place: Place): Promise<(target: string) => boolean> {
+  const found = await tree.find(place.folder, ".helmignore", place.folder);
+  const text = String((await found?.file?.read()) ?? "");
+  if (/^\s*!/m.test(text)) return () => false;
+  const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(text);
+  return (target) => rules.ignores(target.slice(place.target.length + 1));
+}
+
+async function readChartFile(tree: Tree, folder: string, name: string): Promise<ChartFile> {
+  const path = posix.join(folder, name);
+  const text = String((await (await tree.find(folder, name, path))?.file?.read()) ?? "");
+  return { path, text, value: readMappings(path, text)[0] ?? null };
+}
+
+function extendTrail({ folder, trail = [] }: Place): readonly string[] {
+  if (!trail.includes(folder)) return [...trail, folder];
+  const what = "the chart includes itself through a symlink or a file:// dependency";
+  throw new RenderError({ where: folder, what, expected: "no cycle" });
+}

@@ -1,0 +1,17 @@
+import type { Capabilities } from "../../../core/render/rendered-file.ts";
+import type { Program } from "../process/program.ts";
+import { satisfies } from "./chart.ts";
+
+export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/docs/intro/install/" };
+
+/** The Kubernetes minor version that charts are rendered for when there is no cluster. */
+const ASSUMED_MINOR = 34;
+
+/** Without a cluster, assumes the version nearest to ours that the chart's `kubeVersion` allows. */
+export function assumeCapabilities(constraint = ""): Capabilities {
+  const allowed = Array.from({ length: 100 }, (_, minor) => minor)
+    .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))
+    .flatMap((minor) => [`v1.${minor}.0`, `v1.${minor}.99`])
+    .find((version) => satisfies(version, constraint));
+  return { kubeVersion: allowed ?? `v1.${ASSUMED_MINOR}.0`, apiVersions: [] };
+}

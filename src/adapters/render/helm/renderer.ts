@@ -1,0 +1,99 @@
+import { posix } from "node:path";
+import { folderOf } from "../../../core/manifest/folder-path.ts";
+import { textAt } from "../../../core/object/json.ts";
+import type { HelmSettings } from "../../../core/render/settings.ts";
+import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
+import type { Builder } from "../build/builder.ts";
+import { Inputs, REPOSITORY } from "../build/inputs.ts";
+import { Tree } from "../build/tree.ts";
+import type { Downloads } from "../remote/downloads.ts";
+import { addChart } from "./chart.ts";
+import { splitByTemplate } from "./output.ts";
+import { assumeCapabilities, HELM } from "./program.ts";
+
+interface Tools {
+  readonly builder: Builder;
+  readonly downloads: Downloads;
+}
+
+/** Renders a chart with `helm template`. */
+export function helmRenderer(tools: Tools): Renderer {
+  return {
+    markers: ["Chart.yaml"],
+    prepare: async ({ path }, context) => prepare(path, context, tools),
+  };
+}
+
+async function prepare(
+  where: string,
+  context: RenderContext,
+  { builder, downloads }: Tools,
+): Promise<RenderJob> {
+  const tree = Tree.of(await context.entries(), context.source);
+  const inputs = new Inputs(where);
+  const folder = folderOf(where);
+  const target = posix.join(REPOSITORY, folder);
+  const chart = await addChart({ tree, inputs, downloads }, { folder, target });
+  const values = await addValues(tree, inputs, folder, context.helm);
+  const { kubeVersion, apiVersions } =
+    (await context.capabilities()) ?? assumeCapabilities(textAt(chart, "kubeVersion"));
+  const args = [
+    "template",
+    context.helm.releaseName,
+    `./${target}`,
+    `--namespace=${context.namespace}`,
+    "--include-crds",
+    `--kube-version=${kubeVersion}`,
+    ...apiVersions.map((each) => `--api-versions=${each}`),
+    ...values.map((each) => `--values=${each}`),
+  ];
+  /** Helm starts a template's name with the chart's name, not with its folder. */
+  function pathOf(template: string): string {
+    const inChart = template.slice(template.indexOf("/") + 1);
+    return inputs.originOf(posix.join(target, inChart)) ?? posix.join(folder, inChart);
+  }
+  function locate(message: string): string | undefined {
+    const [, template, line = ""] =
+      /([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
+    const path =
+      template === undefined
+        ? inputs.originOf(values.find((each) => message.includes(each)) ?? "")
+        : pathOf(template);
+    return path !== undefined && inputs.origins().has(path) ? path + line : undefined;
+  }
+  return {
+    key: inputs.digest(args),
+    reads: inputs.origins(),
+    async run() {
+      const program = await builder.find(HELM, where);
+      const output = await builder.build({
+        where,
+        program,
+        args,
+        inputs,
+        hasTemplates: true,
+        locate,
+      });
+      return splitByTemplate(output, pathOf);
+    },
+  };
+}
+
+/** Returns the files' paths in the build. They get plain names, because Helm splits `--values` at commas. */
+async function addValues(
+  tree: Tree,
+  inputs: Inputs,
+  folder: string,
+  settings: HelmSettings,
+): Promise<readonly string[]> {
+  const paths: string[] = [];
+  for (const [index, written] of settings.valuesFiles.entries()) {
+    const base = written.startsWith("/") ? "." : folder;
+    const file = await tree.getFile(base, written.replace(/^\//, ""), `helm.valuesFiles[${index}]`);
+    const path = `values/${index}.yaml`;
+    inputs.add(path, file, "decrypt");
+    paths.push(path);
+  }
+  inputs.addText("values/inline.yaml", JSON.stringify(settings.values));
+  return [...paths, "values/inline.yaml"];
+}

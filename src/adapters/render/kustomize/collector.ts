@@ -1,0 +1,260 @@
+import { posix } from "node:path";
+import { decodeText } from "../../../core/manifest/text-encoding.ts";
+import type { Json } from "../../../core/object/json.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import { locateText, readMappings } from "../build/document.ts";
+import type { Inputs } from "../build/inputs.ts";
+import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
+import { addChart, CHART_NAME } from "../helm/chart.ts";
+import { sha256 } from "../remote/cache.ts";
+import type { Downloads } from "../remote/downloads.ts";
+import type { Repositories } from "../remote/repositories.ts";
+import { isInline, kustomizationFiles, pluginFiles, stringsAt, valuesAt } from "./references.ts";
+import { isRemote, parseRemoteBase, replaceEntries } from "./remote-base.ts";
+
+export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+
+const FOLDERS_MAX = 2_000;
+const RESOURCE_FIELDS = ["resources", "bases", "components"];
+const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
+
+/** A folder of the stack's repository or of a remote base. */
+interface Folder {
+  readonly tree: Tree;
+  /** Where the tree's root is in the build. */
+  readonly mount: string;
+  readonly path: string;
+}
+
+/** A file that names other files, and the folder that their paths are relative to. */
+interface Referrer {
+  readonly folder: Folder;
+  readonly locate: (entry: string) => string;
+}
+
+export interface Remotes {
+  readonly downloads: Downloads;
+  readonly repositories: Repositories;
+}
+
+/** Follows a kustomization to everything that it reads. Remote entries are replaced by local copies. */
+export class Collector {
+  readonly #inputs: Inputs;
+  readonly #remotes: Remotes;
+  readonly #visited = new Set<string>();
+  #hasCharts = false;
+  #hasRemotes = false;
+  /** A kustomization that changes plugin configurations, so that we cannot know their final fields. */
+  #pluginOverlay: string | undefined;
+
+  constructor(inputs: Inputs, remotes: Remotes) {
+    this.#inputs = inputs;
+    this.#remotes = remotes;
+  }
+
+  async collect(
+    root: Folder,
+    where: string,
+  ): Promise<{ readonly hasCharts: boolean; readonly hasRemotes: boolean }> {
+    await this.#addFolder(root, where, undefined);
+    if (this.#hasCharts && this.#pluginOverlay !== undefined) {
+      const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
+      throw new RenderError({ where: this.#pluginOverlay, what, expected: "only resources" });
+    }
+    return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes };
+  }
+
+  /** @param pluginUser Set if the folder's resources configure plugins for that other folder. */
+  async #addFolder(folder: Folder, where: string, pluginUser: Folder | undefined): Promise<void> {
+    const key = `${targetOf(folder)}\0${pluginUser === undefined ? "" : targetOf(pluginUser)}`;
+    if (this.#visited.has(key)) return;
+    this.#visited.add(key);
+    if (this.#visited.size > FOLDERS_MAX) {
+      const what = `the build includes more than ${FOLDERS_MAX} folders`;
+      throw new RenderError({ where, what, expected: "several smaller builds" });
+    }
+    const names = folder.tree
+      .namesIn(folder.path)
+      .filter((name) => KUSTOMIZATION_NAMES.includes(name));
+    const [name] = names;
+    if (name === undefined || names.length > 1) {
+      const what = `${folder.path} has ${names.length} kustomization files`;
+      throw new RenderError({ where, what, expected: "a folder with one kustomization.yaml" });
+    }
+    const file = await folder.tree.getFile(folder.path, name, where);
+    const text = await this.#addKustomization(folder, file, pluginUser);
+    this.#inputs.addText(targetOf(folder, name), text);
+  }
+
+  /** Returns the text that kustomize should see. */
+  async #addKustomization(
+    folder: Folder,
+    file: TreeFile,
+    pluginUser: Folder | undefined,
+  ): Promise<string> {
+    const text = decodeText(await file.read()).text;
+    const [value = {}] = readMappings(file.path, text);
+    const from = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
+    const isListOnly = Object.keys(value).every((key) =>
+      ["apiVersion", "kind", "resources"].includes(key),
+    );
+    if (pluginUser !== undefined && !isListOnly) this.#pluginOverlay = file.path;
+    const copies = new Map<string, string>();
+    for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
+      const user = PLUGIN_FIELDS.includes(field) ? folder : pluginUser;
+      for (const entry of stringsAt(value, field)) {
+        if (isRemote(entry)) copies.set(entry, await this.#addRemote(from, entry, user));
+        else await this.#addLocal(from, entry, user);
+      }
+    }
+    await this.#addFiles(from, kustomizationFiles(value));
+    rejectField(from, value, "helmChartInflationGenerator");
+    for (const chart of valuesAt(value, "helmCharts")) {
+      await this.#addChart(from, chart, single(from, value, "helmGlobals") ?? null);
+    }
+    if (copies.size === 0) return text;
+    const local = replaceEntries(text, copies);
+    const [rewritten = null] = readMappings(file.path, local);
+    if (!stringsAt(rewritten, ...RESOURCE_FIELDS, ...PLUGIN_FIELDS).some(isRemote)) return local;
+    const what = "a remote entry is not written as an item of a list";
+    throw new RenderError({ where: file.path, what, expected: "the URL itself, without an alias" });
+  }
+
+  async #addLocal(from: Referrer, entry: string, pluginUser: Folder | undefined): Promise<void> {
+    const { folder } = from;
+    const where = from.locate(entry);
+    if (pluginUser !== undefined && isInline(entry))
+      return this.#addPlugins(pluginUser, where, entry);
+    const { path, file } = await this.#addPath(folder, entry, where);
+    if (file === undefined) return this.#addFolder({ ...folder, path }, where, pluginUser);
+    if (pluginUser === undefined) return;
+    const bytes = await file.read();
+    // Decryption changes a plugin's fields after we have checked them.
+    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginOverlay = path;
+    await this.#addPlugins(pluginUser, path, decodeText(bytes).text);
+  }
+
+  /** Returns the path of the local copy, relative to the kustomization. */
+  async #addRemote(from: Referrer, entry: string, pluginUser: Folder | undefined): Promise<string> {
+    this.#hasRemotes = true;
+    const where = from.locate(entry);
+    const base = parseRemoteBase(entry);
+    if (base === undefined) {
+      const file = this.#remotes.downloads.file(entry, where);
+      const name = `remote-${sha256(entry).slice(0, 16)}.yaml`;
+      this.#inputs.add(targetOf(from.folder, name), file);
+      if (pluginUser !== undefined)
+        await this.#addPlugins(pluginUser, file.path, decodeText(await file.read()).text);
+      return name;
+    }
+    const { tree, commit } = await this.#remotes.repositories.open(base, where);
+    const { path } = await tree.get(".", base.folder, where);
+    const folder = { tree, mount: `remote/${commit}`, path };
+    await this.#addFolder(folder, where, pluginUser);
+    return posix.relative(targetOf(from.folder), targetOf(folder));
+  }
+
+  async #addPlugins(folder: Folder, path: string, text: string): Promise<void> {
+    const from = { folder, locate: (entry: string) => locateText(path, text, entry) };
+    for (const plugin of readMappings(path, text).flatMap(withItems)) {
+      await this.#addFiles(from, pluginFiles(plugin));
+      if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
+        await this.#addChart(from, plugin, plugin);
+      }
+    }
+  }
+
+  async #addChart(from: Referrer, chart: Json, globals: Json): Promise<void> {
+    this.#hasCharts = true;
+    const { folder } = from;
+    const name = singleString(from, chart, "name");
+    const version = singleString(from, chart, "version");
+    const repository = singleString(from, chart, "repo");
+    const where = from.locate(`name: ${name}`);
+    // kustomize passes these to helm as arguments, where a leading dash would start an option.
+    const invalid = [...name.split("/"), ...stringsAt(chart, "releaseName")].find(
+      (each) => !CHART_NAME.test(each),
+    );
+    if (invalid !== undefined) {
+      const what = `invalid chart or release name ${JSON.stringify(invalid)}`;
+      throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
+    }
+    // Helm would load plugins from there.
+    rejectField(from, globals, "configHome");
+    const home = singleString(from, globals, "chartHome") || "charts";
+    const path = posix.join(
+      home,
+      repository === "" || version === "" ? "" : `${name}-${version}`,
+      name,
+    );
+    const { downloads } = this.#remotes;
+    if ((await folder.tree.find(folder.path, path, where)) === undefined && repository !== "") {
+      this.#inputs.add(
+        targetOf(folder, path),
+        downloads.chart({ repository, name, version }, where),
+        "unpack",
+      );
+    } else {
+      const local = (await this.#addPath(folder, path, where)).path;
+      await folder.tree.getFile(local, "Chart.yaml", where);
+      const place = { folder: local, target: posix.join(folder.mount, local) };
+      await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, place);
+    }
+    await this.#addFiles(from, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
+  }
+
+  /** kustomize reports a missing file itself; it may also be part of a downloaded chart. */
+  async #addFiles({ folder, locate }: Referrer, entries: readonly string[]): Promise<void> {
+    for (const entry of entries) {
+      const where = locate(entry);
+      if (isRemote(entry)) {
+        const what = "patches, values and generator inputs cannot be downloaded";
+        throw new RenderError({ where, what, expected: "a file in the repository" });
+      }
+      const found = await folder.tree.find(folder.path, entry, where);
+      if (found !== undefined) this.#add(folder, found);
+    }
+  }
+
+  async #addPath(folder: Folder, entry: string, where: string): Promise<Resolved> {
+    const found = await folder.tree.get(folder.path, entry, where);
+    this.#add(folder, found);
+    return found;
+  }
+
+  #add({ mount }: Folder, { path, file, links }: Resolved): void {
+    for (const [link, target] of links) {
+      this.#inputs.addLink(posix.join(mount, link), posix.join(mount, target));
+    }
+    if (file !== undefined) this.#inputs.add(posix.join(mount, path), file, "decrypt");
+  }
+}
+
+function targetOf({ mount, path }: Folder, name = "."): string {
+  return posix.join(mount, path, name);
+}
+
+function withItems(object: Json): readonly Json[] {
+  return [object, ...valuesAt(object, "items").flatMap(withItems)];
+}
+
+function single(from: Referrer, object: Json, field: string): Json | undefined {
+  const [value, ...others] = valuesAt(object, field);
+  if (others.length === 0) return value;
+  throw new RenderError({
+    where: from.locate(field),
+    what: `${field} has several values`,
+    expected: "one",
+  });
+}
+
+function singleString(from: Referrer, object: Json, field: string): string {
+  const value = single(from, object, field);
+  return typeof value === "string" ? value : "";
+}
+
+function rejectField(from: Referrer, object: Json, field: string): void {
+  if (valuesAt(object, field).length === 0) return;
+  const expected = `helmCharts, without ${field}`;
+  throw new RenderError({ where: from.locate(field), what: `${field} is not supported`, expected });
+}

@@ -1,0 +1,62 @@
+import { basename, posix } from "node:path";
+import { folderOf } from "../../../core/manifest/folder-path.ts";
+import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
+import type { Builder } from "../build/builder.ts";
+import { Inputs, REPOSITORY } from "../build/inputs.ts";
+import { Tree } from "../build/tree.ts";
+import { assumeCapabilities, HELM } from "../helm/program.ts";
+import type { Program } from "../process/program.ts";
+import { Collector, KUSTOMIZATION_NAMES, type Remotes } from "./collector.ts";
+
+const KUSTOMIZE: Program = {
+  names: ["kustomize", "kubectl"],
+  installUrl: "https://kubectl.docs.kubernetes.io/installation/kustomize/",
+};
+
+interface Tools extends Remotes {
+  readonly builder: Builder;
+}
+
+/** Builds a folder with `kustomize build`, or else with `kubectl kustomize`. */
+export function kustomizeRenderer(tools: Tools): Renderer {
+  return {
+    markers: KUSTOMIZATION_NAMES,
+    prepare: async ({ path }, context) => prepare(path, context, tools),
+  };
+}
+
+async function prepare(where: string, context: RenderContext, tools: Tools): Promise<RenderJob> {
+  const { builder } = tools;
+  const tree = Tree.of(await context.entries(), context.source);
+  const inputs = new Inputs(where);
+  const root = { tree, mount: REPOSITORY, path: folderOf(where) };
+  const { hasCharts, hasRemotes } = await new Collector(inputs, tools).collect(root, where);
+  const options = [
+    posix.join(REPOSITORY, root.path),
+    "--load-restrictor=LoadRestrictionsRootOnly",
+    ...(hasCharts ? await helmOptions(context) : []),
+  ];
+  return {
+    key: inputs.digest(options),
+    reads: inputs.origins(),
+    async run() {
+      const program = await builder.find(KUSTOMIZE, where);
+      const args = [
+        basename(program) === "kubectl" ? "kustomize" : "build",
+        ...options,
+        ...(hasCharts ? [`--helm-command=${await builder.find(HELM, where)}`] : []),
+      ];
+      const file = await builder.build({ where, program, args, inputs, hasTemplates: hasCharts });
+      return [hasRemotes ? { ...file, hasExternalInputs: true } : file];
+    },
+  };
+}
+
+async function helmOptions(context: RenderContext): Promise<readonly string[]> {
+  const { kubeVersion, apiVersions } = (await context.capabilities()) ?? assumeCapabilities();
+  return [
+    "--enable-helm",
+    `--helm-kube-version=${kubeVersion}`,
+    ...apiVersions.map((each) => `--helm-api-versions=${each}`),
+  ];
+}

@@ -1,0 +1,42 @@
+import { invariant } from "../../../core/invariant.ts";
+import { decodeManifest } from "../../../core/manifest/text-encoding.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import type { RenderedFile } from "../../../core/render/rendered-file.ts";
+import type { Renderer } from "../../../ports/renderer.ts";
+import type { Sops } from "../sops/sops.ts";
+
+/** SOPS leaves keys readable. Other encrypted files, such as the values of another tool, need no key. */
+const MAY_BE_MANIFEST = /^kind:|"kind":|^\s*"data": ?"ENC\[/m;
+
+/** Reads a YAML or JSON file as it is, or decrypted. */
+export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }): Renderer {
+  async function read(path: string, bytes: Uint8Array): Promise<RenderedFile> {
+    const text = decode(path, bytes);
+    const isCandidate = text.includes("ENC[") && MAY_BE_MANIFEST.test(text);
+    const plain = isCandidate ? await sops.decrypt(path, Buffer.from(text)) : undefined;
+    if (plain === undefined) return { path, text };
+    const { secrets } = plain;
+    return {
+      path,
+      text: decode(path, plain.bytes),
+      isBuilt: true,
+      hasExternalInputs: true,
+      secrets,
+    };
+  }
+  return {
+    markers: [],
+    prepare: async ({ path, entry }, { source }) => ({
+      key: `${path}\n${entry.oid}`,
+      run: async () => [await read(path, await source.readBytes(entry.oid))],
+    }),
+  };
+}
+
+function decode(path: string, bytes: Uint8Array): string {
+  const decoded = decodeManifest(path, bytes);
+  if (decoded.ok) return decoded.value;
+  const [problem] = decoded.problems;
+  invariant(problem !== undefined, "a decoding failure has a problem");
+  throw new RenderError(problem);
+}

@@ -1,0 +1,106 @@
+import { spawn } from "node:child_process";
+import { access, constants } from "node:fs/promises";
+import { basename, delimiter, isAbsolute, join } from "node:path";
+import { RenderError } from "../../../core/render/error.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { atExit } from "./exit.ts";
+
+const OUTPUT_MIB_MAX = 64;
+const ERRORS_LENGTH_MAX = 64 * 1024;
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface Program {
+  /** File names to look for on the PATH, in order of preference. */
+  readonly names: readonly string[];
+  readonly installUrl: string;
+}
+
+interface Invocation {
+  readonly path: string;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  readonly env: Variables;
+  readonly timeoutMs: number;
+  /** The file that errors point to. */
+  readonly where: string;
+}
+
+export type Exit =
+  | { readonly ok: true; readonly output: Buffer }
+  | { readonly ok: false; readonly errors: string };
+
+/** Relative folders on the PATH are skipped: they could point into a checkout. */
+export async function findProgram(
+  program: Program,
+  variables: Variables,
+  where: string,
+): Promise<string> {
+  const folders = (variables["PATH"] ?? "").split(delimiter).filter(isAbsolute);
+  for (const path of program.names.flatMap((name) => folders.map((each) => join(each, name)))) {
+    if (
+      await access(path, constants.X_OK).then(
+        () => true,
+        () => false,
+      )
+    )
+      return path;
+  }
+  const what = `${program.names[0]} is not installed; get it from ${program.installUrl}`;
+  const expected = `${program.names.join(" or ")} on the PATH`;
+  throw new RenderError({ where, what, expected }, { isTransient: true });
+}
+
+/** Runs a program without a shell. If it exceeds the time or output limit, it is killed with its children. */
+export async function runProgram(invocation: Invocation): Promise<Exit> {
+  const { path, args, cwd, env, timeoutMs, where } = invocation;
+  const name = basename(path);
+  const child = spawn(path, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
+  const output: Buffer[] = [];
+  let outputBytes = 0;
+  let errors = "";
+  let failure: Error | undefined;
+  function kill(): void {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // The process group has already exited.
+    }
+    child.stdout.destroy();
+    child.stderr.destroy();
+  }
+  function crash(reason: string): void {
+    const expected = `a working ${name} with enough memory`;
+    failure ??= new RenderError(
+      { where, what: `${name} ${reason}`, expected },
+      { isTransient: true },
+    );
+  }
+  const timer = setTimeout(() => {
+    failure ??= new SourceError(
+      "timed-out",
+      `${where}: ${name} timed out after ${timeoutMs / 1000}s`,
+    );
+    kill();
+  }, timeoutMs);
+  child.stdout.on("data", (chunk: Buffer) => {
+    output.push(chunk);
+    outputBytes += chunk.length;
+    if (outputBytes <= OUTPUT_MIB_MAX * 2 ** 20) return;
+    const what = `${name} printed more than ${OUTPUT_MIB_MAX} MiB`;
+    failure ??= new RenderError({ where, what, expected: "several smaller builds" });
+    kill();
+  });
+  child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
+    // Warnings come first and the error last.
+    errors = (errors + chunk).slice(-ERRORS_LENGTH_MAX);
+  });
+  child.on("error", (error) => crash(`could not be started: ${error.message}`));
+  const forget = atExit(kill);
+  await new Promise((resolve) => child.on("close", resolve));
+  forget();
+  clearTimeout(timer);
+  if (child.signalCode !== null) crash(`was killed by ${child.signalCode}`);
+  if (failure !== undefined) throw failure;
+  return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, errors };
+}

@@ -1,0 +1,52 @@
+import { rmSync } from "node:fs";
+import { lstat, mkdir, mkdtemp, readdir, realpath, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { SourceError } from "../../../core/source-error.ts";
+import { translateFileError } from "../../files/translate-file-error.ts";
+import { atExit } from "./exit.ts";
+
+const PREFIX = "lockstep-render-";
+/** Longer than any render may take. */
+const ABANDONED_AFTER_MS = 600_000;
+const RECURSIVELY = { recursive: true, force: true };
+
+/** Runs `use` with a folder that only this user can read, in the first writable parent, and removes it afterwards. */
+export async function withScratch<Result>(
+  parents: readonly string[],
+  use: (folder: string) => Promise<Result>,
+): Promise<Result> {
+  const folder = await makeScratch(parents);
+  const forget = atExit(() => rmSync(folder, RECURSIVELY));
+  try {
+    return await use(folder);
+  } catch (error) {
+    throw translateFileError(error, join(folder, ".."));
+  } finally {
+    await rm(folder, RECURSIVELY);
+    forget();
+  }
+}
+
+async function makeScratch(parents: readonly string[]): Promise<string> {
+  for (const parent of parents) {
+    try {
+      await mkdir(parent, { recursive: true });
+      await removeAbandoned(parent);
+      return await realpath(await mkdtemp(join(parent, PREFIX)));
+    } catch {
+      // Read-only, as /tmp is in a hardened container: try the next one.
+    }
+  }
+  throw new SourceError("no-work-folder", `cannot create a folder in ${parents.join(" or ")}`);
+}
+
+/** Removes what a killed process left behind. Folders of other users fail, which is fine. */
+async function removeAbandoned(parent: string): Promise<void> {
+  const names = (await readdir(parent)).filter((name) => name.startsWith(PREFIX));
+  await Promise.allSettled(
+    names.map(async (name) => {
+      const { mtimeMs } = await lstat(join(parent, name));
+      if (Date.now() - mtimeMs > ABANDONED_AFTER_MS) await rm(join(parent, name), RECURSIVELY);
+    }),
+  );
+}

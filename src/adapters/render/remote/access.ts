@@ -1,0 +1,53 @@
+import { resolve } from "node:path";
+import { RenderError } from "../../../core/render/error.ts";
+import type { HostCredentials, RemoteHost, RemoteSettings } from "../../../core/render/settings.ts";
+import { TokenFile } from "../../git/token-file.ts";
+import type { Variables } from "../process/program.ts";
+
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
+
+/** Which hosts a stack may download from, and with which credentials. */
+export class Access {
+  readonly #settings: RemoteSettings;
+  readonly #configFolder: string;
+  readonly #variables: Variables;
+
+  constructor(settings: RemoteSettings, configFolder: string, variables: Variables) {
+    this.#settings = settings;
+    this.#configFolder = configFolder;
+    this.#variables = variables;
+  }
+
+  allows(url: URL): boolean {
+    return this.#settings.allowHosts.some((each) => matches(each, url));
+  }
+
+  check(url: URL, where: string): void {
+    if (this.allows(url)) return;
+    const expected = `${url.host} in the stack's source.allowHosts`;
+    throw new RenderError({ where, what: `downloads from ${url.host} are not allowed`, expected });
+  }
+
+  credentialsFor(url: URL): HostCredentials | undefined {
+    const entries = this.#settings.credentials.filter(({ host }) => matches(host, url));
+    return entries.find(({ host }) => host.port !== undefined) ?? entries[0];
+  }
+
+  caFileFor(url: URL): string | undefined {
+    const caFile = this.credentialsFor(url)?.caFile;
+    return caFile === undefined ? undefined : resolve(this.#configFolder, caFile);
+  }
+
+  /** Read for each download, so a rotated token takes effect without a restart. */
+  async tokenFor(url: URL): Promise<string | undefined> {
+    const { tokenFile, tokenEnv } = this.credentialsFor(url) ?? {};
+    if (tokenFile !== undefined)
+      return new TokenFile(resolve(this.#configFolder, tokenFile)).read();
+    return tokenEnv === undefined ? undefined : this.#variables[tokenEnv]?.trim();
+  }
+}
+
+function matches({ host, port }: RemoteHost, url: URL): boolean {
+  if (host !== url.hostname.replace(/^\[|\]$/g, "").toLowerCase()) return false;
+  return port === undefined || port === Number(url.port || DEFAULT_PORTS[url.protocol]);
+}

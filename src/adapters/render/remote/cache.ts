@@ -1,0 +1,59 @@
+import { createHash, randomUUID } from "node:crypto";
+import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { translateFileError } from "../../files/translate-file-error.ts";
+
+const UNUSED_MS_MAX = 90 * 86_400_000;
+const CHECKSUM_LENGTH = 64;
+
+export function sha256(content: string | Buffer): string {
+  return createHash("sha256").update(content).digest("hex");
+}
+
+/** Pinned downloads on disk. An entry starts with its checksum, so a damaged one is downloaded again. */
+export class DownloadCache {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  async get(key: string, download: () => Promise<Buffer>): Promise<Buffer> {
+    const path = join(this.#folder, sha256(key));
+    const entry = await readFile(path).catch(() => Buffer.alloc(0));
+    const cached = entry.subarray(CHECKSUM_LENGTH);
+    try {
+      if (entry.toString("latin1", 0, CHECKSUM_LENGTH) === sha256(cached)) {
+        await utimes(path, new Date(), new Date());
+        return cached;
+      }
+      const bytes = await download();
+      const partial = `${path}.${randomUUID()}`;
+      await mkdir(this.#folder, { recursive: true });
+      await this.#removeUnused();
+      await writeFile(partial, [sha256(bytes), bytes]);
+      await rename(partial, path);
+      return bytes;
+    } catch (error) {
+      throw translateFileError(error, this.#folder);
+    }
+  }
+
+  /** The place for a clone, which expires like any other entry. */
+  async folderFor(key: string): Promise<string> {
+    const path = join(this.#folder, `${sha256(key)}.d`);
+    await utimes(path, new Date(), new Date()).catch(() => undefined);
+    return path;
+  }
+
+  async #removeUnused(): Promise<void> {
+    await Promise.allSettled(
+      (await readdir(this.#folder)).map(async (name) => {
+        const path = join(this.#folder, name);
+        if (Date.now() - (await stat(path)).mtimeMs > UNUSED_MS_MAX) {
+          await rm(path, { recursive: true });
+        }
+      }),
+    );
+  }
+}

@@ -1,0 +1,118 @@
+import { parse } from "yaml";
+import { isJsonObject, type Json, listAt, textAt } from "../../../core/object/json.ts";
+import { sha256 } from "./cache.ts";
+import { bodyOf, type Download, downloadError, followUrl, type Http } from "./http.ts";
+
+const MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
+/** The second one is what Helm pushed before 3.7. */
+const CHART_LAYER_TYPES = new Set([
+  "application/vnd.cncf.helm.chart.content.v1.tar+gzip",
+  "application/tar+gzip",
+]);
+
+interface Chart {
+  /** The repository, ending in a slash. */
+  readonly url: URL;
+  readonly name: string;
+  readonly version: string;
+  readonly where: string;
+}
+
+/** Downloads a chart that the repository's `index.yaml` lists. */
+export async function pullFromIndex(http: Http, chart: Chart): Promise<Buffer> {
+  const { name, version, where } = chart;
+  const index = { url: new URL("index.yaml", chart.url), where };
+  const text = String(await http.read(index));
+  const entry = listAt(parseAnswer(narrowIndex(text, name), index), "entries", name).find(
+    (each) => textAt(each, "version")?.replace(/^v/, "") === version.replace(/^v/, ""),
+  );
+  const link = textAt(entry, "urls", 0);
+  if (link === undefined) throw downloadError(index, `it does not list ${name} ${version}`);
+  const [, registry, tag] = /^oci:(\/\/.+\/)[^/]+:([^/:]+)$/.exec(link) ?? [];
+  if (registry !== undefined && tag !== undefined) {
+    return pullFromRegistry(http, {
+      ...chart,
+      url: followUrl(registry, chart.url, where),
+      version: tag,
+    });
+  }
+  return readVerified(
+    http,
+    { url: followUrl(link, chart.url, where), where },
+    textAt(entry, "digest"),
+  );
+}
+
+/** Downloads a chart by the OCI distribution protocol. */
+export async function pullFromRegistry(http: Http, chart: Chart): Promise<Buffer> {
+  const { name, version, where } = chart;
+  const base = new URL(`/v2${chart.url.pathname}${name}/`, chart.url);
+  if (base.host === "docker.io") base.host = "registry-1.docker.io";
+  // A tag cannot contain "+", so Helm stores it as "_".
+  const url = new URL(`manifests/${version.replace("+", "_")}`, base);
+  const manifest = { url, where, accept: MANIFEST_TYPE };
+  const first = await http.get(manifest);
+  const challenge = String(first.headers["www-authenticate"]);
+  const needsToken = first.status === 401 && /^bearer /i.test(challenge);
+  const bearer = needsToken ? await requestToken(http, challenge, manifest) : undefined;
+  // A registry may redirect to the one that really holds the chart; the token is for that one.
+  const body = needsToken
+    ? await http.read({ ...manifest, url: first.url, bearer })
+    : bodyOf(first, where);
+  const layer = listAt(parseAnswer(String(body), manifest), "layers").find((each) =>
+    CHART_LAYER_TYPES.has(textAt(each, "mediaType") ?? ""),
+  );
+  const digest = textAt(layer, "digest") ?? "";
+  if (!/^sha256:[0-9a-f]{64}$/.test(digest))
+    throw downloadError(manifest, "it is not a Helm chart");
+  const blob = new URL(`../blobs/${digest}`, needsToken ? first.url : url);
+  return readVerified(http, { url: blob, where, bearer }, digest);
+}
+
+async function requestToken(
+  http: Http,
+  challenge: string,
+  from: Download,
+): Promise<string | undefined> {
+  const fields = new Map(
+    Array.from(challenge.matchAll(/(\w+)="([^"]*)"/g), ([, key, value]) => [key, value]),
+  );
+  const url = followUrl(fields.get("realm") ?? "", from.url, from.where);
+  for (const key of ["service", "scope"]) {
+    const value = fields.get(key);
+    if (value !== undefined) url.searchParams.set(key, value);
+  }
+  const download = { url, where: from.where };
+  const answer = parseAnswer(String(await http.read(download)), download);
+  return textAt(answer, "token") ?? textAt(answer, "access_token");
+}
+
+async function readVerified(http: Http, download: Download, digest = ""): Promise<Buffer> {
+  const bytes = await http.read(download);
+  if (digest !== "" && digest.replace(/^sha256:/, "") !== sha256(bytes)) {
+    throw downloadError(download, "the content does not match its published digest");
+  }
+  // Without a digest, a proxy's login page would be cached as the chart.
+  if (bytes.toString("hex", 0, 2) !== "1f8b")
+    throw downloadError(download, "it is not a chart archive");
+  return bytes;
+}
+
+/** Public indexes reach tens of megabytes. In the layout that Helm writes, one chart's entries can be cut out before parsing. */
+function narrowIndex(text: string, name: string): string {
+  const start = text.indexOf(`\n  ${name}:\n`);
+  if (start < 0) return text;
+  const length = text.slice(start + 1).search(/\n(?: {2})?[^\s#-]/);
+  return `entries:${text.slice(start, length < 0 ? undefined : start + length + 1)}`;
+}
+
+function parseAnswer(text: string, download: Download): Json {
+  try {
+    const value: unknown = text.startsWith('{"')
+      ? JSON.parse(text)
+      : parse(text, { schema: "failsafe", logLevel: "error", uniqueKeys: false });
+    return isJsonObject(value) ? value : null;
+  } catch {
+    throw downloadError(download, "the answer is not valid YAML or JSON");
+  }
+}

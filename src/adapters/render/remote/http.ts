@@ -1,0 +1,145 @@
+import { readFile } from "node:fs/promises";
+import { request } from "undici";
+import { isLoopback } from "../../../core/config/loopback.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { createHttpsAgent } from "../../git/create-https-agent.ts";
+import type { Access } from "./access.ts";
+
+const REDIRECTS_MAX = 5;
+const BODY_MIB_MAX = 128;
+const CONNECT_TIMEOUT_MS = 10_000;
+
+interface Network {
+  readonly httpsProxy: string | undefined;
+  readonly noProxy: string | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface Download {
+  readonly url: URL;
+  /** The line that asks for the download. */
+  readonly where: string;
+  readonly accept?: string;
+  /** Replaces the configured credentials, for this URL's origin only. */
+  readonly bearer?: string | undefined;
+}
+
+interface Answer {
+  readonly url: URL;
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  readonly body: Buffer;
+}
+
+/** GET requests. Every hop of a redirect must be an allowed host, and receives only its own credentials. */
+export class Http {
+  readonly #access: Access;
+  readonly #network: Network;
+
+  constructor(access: Access, network: Network) {
+    this.#access = access;
+    this.#network = network;
+  }
+
+  async read(download: Download): Promise<Buffer> {
+    return bodyOf(await this.get(download), download.where);
+  }
+
+  async get(download: Download): Promise<Answer> {
+    let { url } = download;
+    for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
+      this.#access.check(url, download.where);
+      const answer = await this.#send(url, download);
+      const { location } = answer.headers;
+      if (Math.floor(answer.status / 100) !== 3 || typeof location !== "string") return answer;
+      url = followUrl(location, url, download.where);
+    }
+    throw downloadError(download, `more than ${REDIRECTS_MAX} redirects`);
+  }
+
+  async #authorization(url: URL, download: Download): Promise<string | undefined> {
+    if (download.bearer !== undefined && url.origin === download.url.origin) {
+      return `Bearer ${download.bearer}`;
+    }
+    const token = await this.#access.tokenFor(url);
+    if (token === undefined) return undefined;
+    if (url.protocol !== "https:" && !isLoopback(url.hostname)) {
+      throw downloadError({ ...download, url }, "credentials are sent only over HTTPS");
+    }
+    const username = this.#access.credentialsFor(url)?.username ?? "token";
+    return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
+  }
+
+  async #send(url: URL, download: Download): Promise<Answer> {
+    const { where, accept } = download;
+    const authorization = await this.#authorization(url, download);
+    const caFile = this.#access.caFileFor(url);
+    const ca =
+      caFile === undefined
+        ? undefined
+        : await readFile(caFile, "utf8").catch(() => {
+            throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
+          });
+    const dispatcher = createHttpsAgent({
+      ...this.#network,
+      ca,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    });
+    const signal = AbortSignal.timeout(this.#network.timeoutMs);
+    try {
+      const headers = { accept, authorization, "user-agent": "lockstep" };
+      const response = await request(url, { dispatcher, signal, headers });
+      const body = await readBody(response.body, { url, where });
+      return { url, status: response.statusCode, headers: response.headers, body };
+    } catch (error) {
+      if (error instanceof RenderError) throw error;
+      if (signal.aborted)
+        throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
+      const code = error instanceof Error && "code" in error ? String(error.code) : "no connection";
+      throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
+    } finally {
+      await dispatcher.destroy();
+    }
+  }
+}
+
+/** Resolves a link in a server's answer. It may not lead from HTTPS to HTTP. */
+export function followUrl(link: string, url: URL, where: string): URL {
+  const next = URL.canParse(link, url.href) ? new URL(link, url) : undefined;
+  if (next !== undefined && [url.protocol, "https:"].includes(next.protocol)) return next;
+  throw downloadError({ url, where }, "it points to an address that is not HTTPS");
+}
+
+export function bodyOf({ url, status, body }: Answer, where: string): Buffer {
+  if (status === 200) return body;
+  if (status === 429 || status >= 500) {
+    throw new SourceError("unreachable", `${where}: ${describe(url, `HTTP ${status}`)}`);
+  }
+  const advice =
+    status === 401 || status === 403 ? `; check source.credentials for ${url.host}` : "";
+  throw downloadError({ url, where }, `HTTP ${status}${advice}`);
+}
+
+/** The server may answer differently later, so the same commit is tried again. */
+export function downloadError({ url, where }: Download, reason: string): RenderError {
+  const expected = "a published version that the agent may read";
+  return new RenderError({ where, what: describe(url, reason), expected }, { isTransient: true });
+}
+
+/** Leaves out the user and the query, which can hold credentials. */
+function describe(url: URL, reason: string): string {
+  return `cannot download ${url.origin}${url.pathname}: ${reason}`;
+}
+
+async function readBody(body: AsyncIterable<Buffer>, download: Download): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of body) {
+    size += chunk.length;
+    if (size > BODY_MIB_MAX * 2 ** 20)
+      throw downloadError(download, `larger than ${BODY_MIB_MAX} MiB`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

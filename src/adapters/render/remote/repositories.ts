@@ -1,0 +1,129 @@
+import { LRUCache } from "lru-cache";
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { checkBranch } from "../../../core/config/check-branch.ts";
+import { RenderError } from "../../../core/render/error.ts";
+import { parseSshAddress } from "../../../core/source/address.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import { openSource } from "../../git/open-source.ts";
+import { Tree } from "../build/tree.ts";
+import type { Access } from "./access.ts";
+import type { DownloadCache } from "./cache.ts";
+
+const OPEN_MAX = 100;
+const PINNED = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
+
+export type Surroundings = Parameters<typeof openSource>[1];
+
+interface Revision {
+  readonly url: string;
+  readonly ref: string;
+}
+
+interface Parts {
+  /** The stack's own source. Its SSH key serves all hosts, and its token its own host. */
+  readonly source: SourceConfig;
+  readonly surroundings: Surroundings;
+  readonly access: Access;
+  readonly cache: DownloadCache;
+}
+
+/** Other Git repositories, each at a tag or a commit. A tag is resolved once and then remembered. */
+export class Repositories {
+  readonly #parts: Parts;
+  readonly #open = new LRUCache<string, SourcePort>({ max: OPEN_MAX });
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  async open(
+    revision: Revision,
+    where: string,
+  ): Promise<{ readonly tree: Tree; readonly commit: string }> {
+    const { access, cache } = this.#parts;
+    const server = serverOf(revision.url);
+    if (server === undefined) {
+      const expected = "an HTTPS or SSH URL, with credentials in source.credentials";
+      throw new RenderError({
+        where,
+        what: "the URL is invalid or contains credentials",
+        expected,
+      });
+    }
+    access.check(server, where);
+    if (!checkBranch(revision.ref).ok) {
+      throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PINNED });
+    }
+    const key = `${revision.url}?ref=${revision.ref}`;
+    try {
+      const local = { workDir: await cache.folderFor(key), token: await access.tokenFor(server) };
+      const source = this.#open.get(key) ?? this.#connect(revision, server, local);
+      this.#open.set(key, source);
+      const commit = String(await cache.get(key, async () => Buffer.from(await source.findTip())));
+      return { tree: Tree.of(await source.readRepositoryTree(commit), source), commit };
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      if (error.retry === "after-wait")
+        throw new SourceError(error.code, `${where}: ${error.message}`, error);
+      const problem =
+        error.code === "no-such-branch"
+          ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PINNED }
+          : {
+              what: error.message,
+              expected: "a repository that source.credentials gives access to",
+            };
+      throw new RenderError({ where, ...problem }, { isTransient: true });
+    }
+  }
+
+  #connect(
+    { url, ref }: Revision,
+    server: URL,
+    local: Pick<Surroundings, "workDir" | "token">,
+  ): SourcePort {
+    const { source, surroundings, access } = this.#parts;
+    const own = serverOf(source.url)?.href === server.href ? source : undefined;
+    const credentials = access.credentialsFor(server) ?? own;
+    const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
+    const { sshKeyFile, knownHostsFile, branch } = source;
+    const pin = /^[0-9a-f]{40}$/.test(ref)
+      ? { commit: ref }
+      : { tag: ref.replace(/^(?:refs\/)?tags\//, "") };
+    return openSource(
+      {
+        url,
+        branch,
+        ...pin,
+        path: ".",
+        username,
+        tokenFile,
+        tokenEnv,
+        caFile,
+        sshKeyFile,
+        knownHostsFile,
+      },
+      {
+        ...surroundings,
+        workDir: local.workDir,
+        token: credentials === source ? surroundings.token : local.token,
+        checkRedirect(target) {
+          if (access.allows(target)) return;
+          throw new SourceError(
+            "forbidden",
+            `${url} redirects to ${target.host}, which is not in source.allowHosts`,
+          );
+        },
+      },
+    );
+  }
+}
+
+/** The scheme, host and port of a repository's URL. */
+function serverOf(url: string): URL | undefined {
+  const ssh = parseSshAddress(url);
+  const host = ssh?.host.includes(":") === true ? `[${ssh.host}]` : ssh?.host;
+  const server =
+    ssh === undefined ? /^https?:\/\/[^@]*$/i.exec(url)?.[0] : `ssh://${host}:${ssh.port ?? 22}`;
+  return server !== undefined && URL.canParse(server) ? new URL("/", server) : undefined;
+}

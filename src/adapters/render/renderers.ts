@@ -1,0 +1,54 @@
+import { existsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Renderer } from "../../ports/renderer.ts";
+import { Builder } from "./build/builder.ts";
+import { helmRenderer } from "./helm/renderer.ts";
+import { kustomizeRenderer } from "./kustomize/renderer.ts";
+import { plainRenderer } from "./plain/renderer.ts";
+import type { Host } from "./process/host.ts";
+import type { Variables } from "./process/program.ts";
+import { Access } from "./remote/access.ts";
+import { DownloadCache } from "./remote/cache.ts";
+import { Downloads } from "./remote/downloads.ts";
+import { Http } from "./remote/http.ts";
+import { Repositories, type Surroundings } from "./remote/repositories.ts";
+import { Sops } from "./sops/sops.ts";
+
+/** To add a renderer, give it a folder and list it here. */
+const RENDERERS = [kustomizeRenderer, helmRenderer, plainRenderer];
+
+/** For one run of a program, or one download. */
+const TIMEOUT_MS = 60_000;
+const SHARED_MEMORY = "/dev/shm";
+
+/** The renderers of one stack. Nothing is started or read yet. */
+export function openRenderers(
+  stack: StackConfig,
+  surroundings: Surroundings,
+  variables: Variables,
+  timeoutMs = TIMEOUT_MS,
+): readonly Renderer[] {
+  const { workDir, configFolder, httpsProxy, noProxy } = surroundings;
+  const host: Host = {
+    variables,
+    timeoutMs,
+    scratchParents: [tmpdir(), join(workDir, "render")],
+    privateParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
+  };
+  const keyFile = stack.decryption?.ageKeyFile;
+  const sops = new Sops(
+    stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
+    host,
+  );
+  const access = new Access(stack.remotes, configFolder, variables);
+  const cache = new DownloadCache(join(workDir, "downloads"));
+  const tools = {
+    sops,
+    builder: new Builder(host, sops),
+    downloads: new Downloads(access, new Http(access, { httpsProxy, noProxy, timeoutMs }), cache),
+    repositories: new Repositories({ source: stack.source, surroundings, access, cache }),
+  };
+  return RENDERERS.map((open) => open(tools));
+}

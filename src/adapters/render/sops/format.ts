@@ -1,0 +1,77 @@
+import { parseAllDocuments } from "yaml";
+import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifest/ciphertext.ts";
+import { isJsonList, isJsonObject, type Json, textAt, valueAt } from "../../../core/object/json.ts";
+
+export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
+
+/** The format of a SOPS file that we should decrypt. The content decides, because names such as `x.env.enc` are common. */
+export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefined {
+  if (!bytes.includes("ENC[AES256_GCM,")) return undefined;
+  const text = bytes.toString();
+  if (/^sops_mac=ENC\[/m.test(text)) return "dotenv";
+  if (/^\[sops\]\s*$/m.test(text)) return "ini";
+  const file = documentsOf(text).find((each) => textAt(each, "sops", "mac") !== undefined);
+  if (!isJsonObject(file) || isDecryptedInCluster(file)) return undefined;
+  if (!text.trimStart().startsWith("{")) return "yaml";
+  const isEnvelope = Object.keys(file).length === 2 && typeof file["data"] === "string";
+  return isEnvelope && !path.endsWith(".json") ? "binary" : "json";
+}
+
+/** The values that were encrypted. Files often leave some in the clear, such as names and kinds. */
+export function findSecrets(
+  format: SopsFormat,
+  encrypted: Buffer,
+  plain: Buffer,
+): readonly string[] {
+  const [before, after] = [encrypted.toString(), plain.toString()];
+  if (format === "binary") return wholeFileSecrets(plain);
+  if (format === "yaml" || format === "json") {
+    return decryptedLeaves(documentsOf(before), documentsOf(after));
+  }
+  const clearLines = new Set(before.split("\n"));
+  const lines = after.split("\n").filter((line) => !clearLines.has(line));
+  return lines.flatMap(assignedValues);
+}
+
+/** A program may split the file into manifests or variables, so each line's value counts as well. */
+function wholeFileSecrets(plain: Buffer): readonly string[] {
+  const text = plain.toString();
+  if (!Buffer.from(text).equals(plain)) return [plain.toString("base64")];
+  return [text, ...text.split("\n").flatMap(assignedValues)];
+}
+
+function assignedValues(line: string): readonly string[] {
+  const value = line.replace(/^\s*(?:[^=:]*(?:=|:(?= |$))|- )/, "").trim();
+  return value === "" ? [] : [value, value.replace(/^(["'])(.+)\1$/, "$2")];
+}
+
+function decryptedLeaves(before: Json | undefined, after: Json): readonly string[] {
+  if (isJsonObject(after)) {
+    return Object.entries(after).flatMap(([key, value]) =>
+      decryptedLeaves(valueAt(before, key), value),
+    );
+  }
+  if (isJsonList(after)) {
+    // SOPS stores an encrypted comment in a list as one more item.
+    const items = (isJsonList(before) ? before : []).filter((item) => !isComment(item));
+    return after.flatMap((value, index) => decryptedLeaves(items[index], value));
+  }
+  return after === before || after === null || after === "" ? [] : [String(after)];
+}
+
+function isComment(item: Json): boolean {
+  return typeof item === "string" && CIPHERTEXT.test(item) && item.endsWith("type:comment]");
+}
+
+/** Every scalar stays text, so numbers keep their digits. */
+function documentsOf(text: string): readonly Json[] {
+  return parseAllDocuments(text, { schema: "failsafe", logLevel: "silent" }).map((document) => {
+    try {
+      const value: unknown = document.toJS();
+      return isJsonObject(value) ? value : null;
+    } catch {
+      // An alias that is undefined or expands too far; sops writes no aliases.
+      return null;
+    }
+  });
+}

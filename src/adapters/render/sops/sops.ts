@@ -1,0 +1,104 @@
+import { createHash } from "node:crypto";
+import { access, constants, writeFile } from "node:fs/promises";
+import { devNull } from "node:os";
+import { join } from "node:path";
+import { LRUCache } from "lru-cache";
+import pLimit from "p-limit";
+import { RenderError } from "../../../core/render/error.ts";
+import type { DecryptionSettings } from "../../../core/render/settings.ts";
+import type { Host } from "../process/host.ts";
+import { findProgram, type Program, runProgram } from "../process/program.ts";
+import { withScratch } from "../process/scratch.ts";
+import { detectFormat, findSecrets, type SopsFormat } from "./format.ts";
+
+const SOPS: Program = { names: ["sops"], installUrl: "https://github.com/getsops/sops/releases" };
+const CACHED_BYTES_MAX = 16 * 2 ** 20;
+const RUNS_AT_ONCE = 4;
+
+/** The variables through which sops finds keys and reaches key services. */
+const PASSED_VARIABLE =
+  /^(?:(?:SOPS|AWS|AZURE|GOOGLE|VAULT|SSL_CERT)_\w+|GNUPGHOME|HOME|XDG_CONFIG_HOME|PATH|(?:HTTPS?|NO)_PROXY)$/i;
+
+interface Decrypted {
+  readonly bytes: Buffer;
+  readonly secrets: readonly string[];
+}
+
+/** Decrypts the files of one stack. Plaintext arrives through a pipe and is cached in memory only. */
+export class Sops {
+  readonly #settings: DecryptionSettings | undefined;
+  readonly #host: Host;
+  readonly #queue = pLimit(RUNS_AT_ONCE);
+  readonly #cache = new LRUCache<string, Decrypted>({
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: ({ bytes }) => bytes.length + 1,
+  });
+
+  /** @param settings With an absolute path to the key file. */
+  constructor(settings: DecryptionSettings | undefined, host: Host) {
+    this.#settings = settings;
+    this.#host = host;
+  }
+
+  /** `undefined` if the file is not encrypted. */
+  async decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined> {
+    const format = detectFormat(path, encrypted);
+    if (format === undefined) return undefined;
+    const key = createHash("sha256").update(format).update(encrypted).digest("hex");
+    const known = this.#cache.get(key);
+    if (known !== undefined) return known;
+    if (this.#settings === undefined) {
+      const lines = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
+      throw new RenderError({
+        where: `${path}:${lines.length}`,
+        what: "the file is encrypted with SOPS, and the stack has no decryption key",
+        expected: "decryption.ageKeyFile in the stack's configuration",
+      });
+    }
+    const bytes = await this.#queue(async () => this.#run(path, encrypted, format));
+    const decrypted = { bytes, secrets: [...new Set(findSecrets(format, encrypted, bytes))] };
+    this.#cache.set(key, decrypted);
+    return decrypted;
+  }
+
+  async #run(where: string, encrypted: Buffer, format: SopsFormat): Promise<Buffer> {
+    const { variables, scratchParents, timeoutMs } = this.#host;
+    const path = await findProgram(SOPS, variables, where);
+    const env = Object.fromEntries(
+      Object.entries(variables).filter(([name]) => PASSED_VARIABLE.test(name)),
+    );
+    const keyFile = this.#settings?.ageKeyFile;
+    if (keyFile !== undefined) {
+      await access(keyFile, constants.R_OK).catch(() => {
+        throw failure(where, `cannot read the key file ${keyFile}`);
+      });
+      env["SOPS_AGE_KEY_FILE"] = keyFile;
+    }
+    const exit = await withScratch(scratchParents, async (cwd) => {
+      await writeFile(join(cwd, "input"), encrypted);
+      const types = [`--input-type=${format}`, `--output-type=${format}`];
+      const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
+      return runProgram({ path, args, cwd, env, timeoutMs, where });
+    });
+    if (exit.ok) return exit.output;
+    throw failure(where, explain(exit.errors));
+  }
+}
+
+/** The program's own text is not shown: it can quote a malformed key, a decrypted value or a hash of the plaintext. */
+function explain(errors: string): string {
+  if (!errors.includes("Failed to get the data key")) {
+    return errors.includes("MAC mismatch")
+      ? "it was edited without sops (MAC mismatch)"
+      : "it is damaged; run sops --decrypt on it for details";
+  }
+  const recipients = Array.from(errors.matchAll(/^ {2}(\S+): FAILED$/gm), ([, name]) => name);
+  return `none of its keys is available (${recipients.slice(0, 5).join(", ")})`;
+}
+
+function failure(where: string, reason: string): RenderError {
+  const what = `the file is encrypted with SOPS and cannot be decrypted: ${reason}`;
+  const expected =
+    "a file that sops decrypts with decryption.ageKeyFile or the agent's KMS credentials";
+  return new RenderError({ where, what, expected }, { isTransient: true });
+}

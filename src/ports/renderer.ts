@@ -1,0 +1,31 @@
+import type { SelectedFile } from "../core/manifest/select-files.ts";
+import type { TreeEntry } from "../core/manifest/tree-entry.ts";
+import type { Capabilities, RenderedFile } from "../core/render/rendered-file.ts";
+import type { HelmSettings } from "../core/render/settings.ts";
+import type { SourcePort } from "./source-port.ts";
+
+/** Turns files of a commit into manifests. Methods throw `RenderError`, or `SourceError` for an outage. */
+export interface Renderer {
+  /** A folder with one of these files belongs to the renderer. The renderer without markers reads single files. */
+  readonly markers: readonly string[];
+  /** Finds the inputs. It runs for every commit, so it must be cheap. */
+  prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
+}
+
+export interface RenderContext {
+  readonly source: Pick<SourcePort, "readBytes">;
+  /** The commit's whole tree. */
+  readonly entries: () => Promise<readonly TreeEntry[]>;
+  readonly namespace: string;
+  readonly helm: HelmSettings;
+  /** `undefined` without a cluster. */
+  readonly capabilities: () => Promise<Capabilities | undefined>;
+}
+
+export interface RenderJob {
+  /** Identifies all inputs. A job whose key is cached does not run. */
+  readonly key: string;
+  /** The paths that the job reads. A chart among them is part of this job and is not rendered on its own. */
+  readonly reads?: ReadonlySet<string>;
+  run(): Promise<readonly RenderedFile[]>;
+}
