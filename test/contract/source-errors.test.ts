@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { mkdtemp } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { renderPktLine } from "../../src/adapters/git/pkt-line.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { commitFiles } from "../support/git-repository.ts";
@@ -23,7 +23,6 @@ beforeAll(async () => {
 });
 afterEach(() => {
   world.server.intercept = () => false;
-  vi.unstubAllEnvs();
 });
 afterAll(async () => world.close());
 
@@ -84,6 +83,6 @@ test("caFile adds to NODE_EXTRA_CA_CERTS", async () => {
   const { caFile } = await makeCertificate(await mkdtemp(join(world.root, "ca-")));
   const options = { token, config: { caFile } };
   expect(await refusalOf(world.openSource(url, options).findTip())).toContain("not trusted");
-  vi.stubEnv("NODE_EXTRA_CA_CERTS", world.server.caFile);
-  expect(await world.openSource(url, options).findTip()).toBe(tip);
+  const extraCaFile = world.server.caFile;
+  expect(await world.openSource(url, { ...options, extraCaFile }).findTip()).toBe(tip);
 });

@@ -21,6 +21,7 @@ interface OpenOptions {
   readonly token?: string;
   readonly httpsProxy?: string;
   readonly noProxy?: string;
+  readonly extraCaFile?: string;
   readonly searchPath?: string;
   readonly clock?: ClockPort;
   readonly limits?: Partial<GitLimits>;
@@ -92,6 +93,7 @@ export function makeWorld(place: {
       token: options.token,
       httpsProxy: options.httpsProxy,
       noProxy: options.noProxy,
+      extraCaFile: options.extraCaFile,
       searchPath: options.searchPath ?? "/usr/local/bin:/usr/bin:/bin",
       clock: options.clock ?? realClock,
       ...(limits === undefined ? {} : { limits }),

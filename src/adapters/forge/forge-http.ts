@@ -33,6 +33,8 @@ export interface ForgeAccess {
   readonly caFile: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
   readonly limits: ForgeHttpLimits;
   /** Epoch milliseconds. */
   readonly now: () => number;

@@ -16,6 +16,8 @@ export interface ForgeSurroundings {
   readonly token: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
   readonly limits?: Partial<ForgeHttpLimits>;
   /** Epoch milliseconds. */
   readonly now?: () => number;
@@ -47,6 +49,7 @@ export function openForge(config: PullRequestConfig, surroundings: ForgeSurround
     caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
     httpsProxy,
     noProxy,
+    extraCaFile: surroundings.extraCaFile,
     limits: { ...LIMITS, ...surroundings.limits },
     now: surroundings.now ?? Date.now,
   };

@@ -8,17 +8,21 @@ interface HttpsAccess {
   readonly ca: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
   readonly connectTimeoutMs: number;
 }
 
 /** Connections to one server: own CA, proxy, a bounded time to connect. */
 export function createHttpsAgent({
   ca,
+  extraCaFile,
   httpsProxy = "",
   noProxy = "",
   connectTimeoutMs,
 }: HttpsAccess): Dispatcher {
-  const trust = ca === undefined ? {} : { ca: [...rootCertificates, ...extraCertificates(), ca] };
+  const trust =
+    ca === undefined ? {} : { ca: [...rootCertificates, ...extraCertificates(extraCaFile), ca] };
   return new EnvHttpProxyAgent({
     // An empty text keeps the agent from looking into the environment itself.
     httpProxy: "",
@@ -31,9 +35,7 @@ export function createHttpsAgent({
 }
 
 /** Passing `ca` replaces all that Node trusts, and `rootCertificates` leaves these out. */
-function extraCertificates(): readonly string[] {
-  // oxlint-disable-next-line node/no-process-env -- Node's own setting, which Node 20 has no API to read back
-  const path = process.env["NODE_EXTRA_CA_CERTS"];
+function extraCertificates(path: string | undefined): readonly string[] {
   try {
     return path === undefined ? [] : [readFileSync(path, "utf8")];
   } catch {

@@ -20,6 +20,8 @@ export interface RepositorySurroundings {
   readonly token: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
   /** The value of PATH. */
   readonly searchPath: string;
   /** Throws `SourceError` for an HTTP redirect that must not be followed. */

@@ -21,6 +21,8 @@ interface HttpAccess {
   readonly caFile: string | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
   readonly connectTimeoutMs: number;
   /** The longest silence before and inside an answer. */
   readonly silenceTimeoutMs: number;

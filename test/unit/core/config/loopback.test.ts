@@ -35,7 +35,7 @@ test("a repository behind plain http is taken there and nowhere else", () => {
     (host) => `http://${host}:3000/a`,
   );
   expect(urls.map((url) => locateRepository(url, "/").kind)).toEqual(urls.map(() => "remote"));
-  expect(() => locateRepository("http://192.168.0.1/a", "/")).toThrow("plain http");
+  expect(() => locateRepository("http://192.168.0.1/a", "/")).toThrow("plain HTTP");
 });
 
 test("the configuration takes for the embedded cluster exactly the hosts that it listens on", async () => {
