@@ -12,7 +12,7 @@ import type { Step } from "../object/json.ts";
 import { utf8Size } from "../object/utf8-size.ts";
 import { convertYaml } from "./convert-yaml.ts";
 import { locateNode } from "./locate-node.ts";
-import { syntaxText } from "./syntax-text.ts";
+import { explainPastedLine, syntaxText } from "./syntax-text.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./yaml-dialect.ts";
 import type { TextPlace, YamlDocument, YamlProblem } from "./yaml-document.ts";
 
@@ -50,6 +50,7 @@ export function* parseYaml(
     uniqueKeys: false,
     logLevel: "silent",
   });
+  const reading = { text, lines, aliasedLengthMax };
   const isJson = isJsonStream(text);
   let count = 0;
   for (const token of tokensOf(text, { lines, piecesMax })) {
@@ -62,13 +63,13 @@ export function* parseYaml(
       return;
     }
     for (const document of composer.next(token)) {
-      yield readDocument(document, { lines, aliasedLengthMax, needsMarker: count > 0 && !isJson });
+      yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
       count += 1;
     }
     if (isForeignDirective(token)) yield brokenDocument(foreignDirective(token, lines));
   }
   for (const document of composer.end()) {
-    yield readDocument(document, { lines, aliasedLengthMax, needsMarker: count > 0 && !isJson });
+    yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
     count += 1;
   }
   const { errors } = composer.streamInfo();
@@ -118,6 +119,7 @@ function* tokensOf(
 }
 
 interface Reading {
+  readonly text: string;
   readonly lines: LineCounter;
   readonly aliasedLengthMax: number;
   readonly needsMarker: boolean;
@@ -129,6 +131,10 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
   const errors = document.errors.filter((error) => !isTolerated(error));
   const [first, ...rest] = syntaxProblems(errors, lines);
   if (first !== undefined) {
+    const what = explainPastedLine(
+      reading.text.slice(lines.lineStarts[first.line - 1], lines.lineStarts[first.line]),
+    );
+    if (what !== undefined) return brokenDocument({ ...first, what });
     const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
     if (opening === undefined) return brokenDocument(first, ...rest);
     const { line } = placeOf(lines, opening);

@@ -26,3 +26,16 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
 export function syntaxText(code: string): string {
   return `not valid YAML: ${TEXTS.get(code) ?? "syntax error"}`;
 }
+
+/** What text copied from a web page or chat often brings along. The parser's own error does not name these. */
+const PASTED: readonly (readonly [RegExp, string])[] = [
+  [/^```/, "a Markdown code fence"],
+  [/^\s*\/\//, "a // comment"],
+  [/(?:^ *|[:-])\u00A0/, "a non-breaking space"],
+];
+
+/** A plainer cause of a syntax error on this line, if there is one. */
+export function explainPastedLine(line: string): string | undefined {
+  const cause = PASTED.find(([pattern]) => pattern.test(line))?.[1];
+  return cause === undefined ? undefined : `not valid YAML: ${cause}`;
+}
