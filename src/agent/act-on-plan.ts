@@ -90,7 +90,7 @@ function noteAnswers({ setup, view }: Stack, answers: Acted["answers"]): void {
   for (const [id, answer] of answers) {
     if (answer.kind === "refused") {
       const { code, message } = answer.refusal;
-      ports.log.warn(`a request for a revert cannot be answered: ${message}`, { id, code });
+      ports.log.warn(`cannot complete the revert request: ${message}`, { id, code });
     }
     if (answer.kind !== "written" || answer.object === undefined) continue;
     const { object } = answer;

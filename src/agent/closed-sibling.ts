@@ -62,8 +62,8 @@ function openOnce({ closedSiblings }: Stack, { name, openSource }: SiblingSetup)
 
 /** The first one: whoever holds that stack tells them all. */
 function describeProblems(tip: string, [first, ...more]: readonly Problem[]): string {
-  const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more problem")}`;
-  return `commit ${shortCommit(tip)} has a problem: ${first?.where}: ${first?.what}${rest}`;
+  const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more error")}`;
+  return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${rest}`;
 }
 
 interface Told {

@@ -121,7 +121,7 @@ function scheduleNext(stack: Stack, outcome: OfferOutcome): void {
 function retryRace(stack: Stack): void {
   const { offerDesk } = stack;
   if (offerDesk.lostRaces > LOST_RACES_MAX) {
-    throw new SourceError("lost-race", "its branch, or the one that is synced, moves all the time");
+    throw new SourceError("lost-race", "its head or base branch keeps changing during the update");
   }
   offerDesk.told = undefined;
   scheduleDelivery(stack, RACE_RETRY_MS);
@@ -155,7 +155,7 @@ function noteRefusal(stack: Stack, error: AgentError): void {
   const { pullRequest } = offerDesk;
   const what =
     pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
-  const message = `${what} waits: ${error.message}`;
+  const message = `cannot update ${what}: ${error.message}`;
   if (refusals.get("forge")?.message !== message) {
     log.warn(message, { stack: setup.config.name, code: error.code });
     refusals.set("forge", { id: "", code: error.code, message });

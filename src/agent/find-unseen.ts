@@ -22,7 +22,7 @@ export interface MemberScope {
   readonly unknown: readonly { readonly group: string; readonly kind: string }[];
 }
 
-const NOT_SERVED = "the cluster does not serve it now";
+const NOT_SERVED = "the cluster does not currently serve it";
 
 /**
  * Asks which of the kinds that are not served, nor in Git, ceased to be, and notes them in the view. One that only is not served now is
@@ -79,7 +79,7 @@ export function findUnseen(stack: Stack, scope: MemberScope): Unseen {
 function whyUnseen(state: FollowingState | undefined): string | undefined {
   if (state?.kind === "synced") return undefined;
   if (state?.kind === "not-served") return NOT_SERVED;
-  return state?.reason || "its first list is under way";
+  return state?.reason || "the initial list is still in progress";
 }
 
 function statesOf(

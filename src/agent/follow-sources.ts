@@ -179,7 +179,7 @@ function stateOf({ view }: Stack, selection: Selection): FollowingState | undefi
 function describeList(state: FollowingState | undefined): string {
   if (state?.kind === "synced") return "";
   return state?.reason === undefined || state.reason === ""
-    ? "they were not listed yet"
+    ? "they have not been listed yet"
     : state.reason;
 }
 

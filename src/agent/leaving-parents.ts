@@ -46,7 +46,7 @@ export function earlierParents({ earlierNames, parent }: LeavingStack): readonly
 export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, stack.parent);
   if (live !== undefined && isForeignParent(live, stack.applySetId)) {
-    const message = `${objectKey(stack.parent)}: is the parent of another tool's ApplySet`;
+    const message = `${objectKey(stack.parent)}: this ConfigMap is the ApplySet parent of another tool`;
     throw new ClusterError("not-ours", message);
   }
   return live;

@@ -49,11 +49,11 @@ async function letGoOnce(ref: ObjectRef, options: LetGoOptions): Promise<Outcome
   const { cluster, clock, managers, isDryRun } = options;
   const seen = await cluster.read(ref);
   if (seen.kind === "unreadable") throw new ClusterError("forbidden", seen.reason);
-  if (seen.kind !== "present") return { outcome: "gone", message: "it is not there" };
+  if (seen.kind !== "present") return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
   if (!options.isOurs(seen.object)) return { outcome: "not-ours", message: ownerOf(seen.object) };
   const patch = planLetGo({ live: seen.object, managers, time });
-  if (patch.length === 0) return { outcome: "not-ours", message: "nothing of it is Lockstep's" };
+  if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
   const after = await cluster.patchOwnership({ ref, patch });
   // What was stored is not always what was sent: a webhook may write in the same request.
@@ -66,13 +66,13 @@ const RELEASED: Outcome = { outcome: "released", message: "" };
 const PUT_BACK: Outcome = {
   outcome: "refused",
   message:
-    "its labels were taken off and put back in the same request, as an admission webhook does it; take that one away, then repeat this",
+    "its Lockstep labels were restored during the update, probably by a mutating admission webhook; disable the webhook, then retry",
 };
 
 /** By its labels, which is what decides about others. */
 function ownerOf(live: JsonObject): string {
   const owner = labelOf(live, CONTROL_KEYS.stack) ?? labelOf(live, CONTROL_KEYS.partOf) ?? "";
-  return `it is of ${owner} by now, which somebody else syncs`;
+  return `it is now managed by ${owner}`;
 }
 
 /** A label that somebody else took off meanwhile does not fit the patch, and the server says that before it compares. */

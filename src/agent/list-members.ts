@@ -19,7 +19,7 @@ export async function listMembers(
   const { group, kind } = parseKind(kindText);
   const served = await cluster.findKind({ group, kind });
   if (served === undefined) {
-    const message = `${kindText}: the cluster does not serve it now, so nobody knows whether it holds members`;
+    const message = `${kindText}: the cluster does not currently serve this kind, so the stack's objects of this kind cannot be listed`;
     throw new ClusterError("unknown-kind", message);
   }
   const apiVersion = apiVersionOf(served);

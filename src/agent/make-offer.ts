@@ -19,7 +19,7 @@ import { writeParent } from "./write-parent.ts";
 
 /** Why one of our own is closed. */
 const NOTHING_LEFT =
-  "Nothing of this is left to offer: the cluster and Git agree again, or the time for it is over. Lockstep closes this pull request, and opens a new one when there is something new.";
+  "Nothing of this is left to offer: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
 /** What became of the pull request. `lost`: one of its branches moved meanwhile; `early`: nobody did anything, and it is not time to change it. */
 export type OfferOutcome = "changed" | "same" | "lost" | "early";
@@ -161,7 +161,7 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
  */
 async function keepOffers(stack: Stack): Promise<void> {
   if (!holdsStack(stack)) {
-    throw new SourceError("lost-race", "another process holds the stack by now");
+    throw new SourceError("lost-race", "another process now holds the stack's Lease");
   }
   await writeParent(stack, () => ({ offers: renderOffers(stack.offerDesk) }));
 }
@@ -176,7 +176,7 @@ async function pushEdit(
   if (tip !== undefined && !tip.isOurs && !ends.includes(tip.commit)) {
     throw new SourceError(
       "push-refused",
-      `somebody pushed to ${branches.head}, so it is theirs: merge or close its pull request and delete the branch, and a new one is made`,
+      `branch ${branches.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
     );
   }
   const rebuilt = await offers.branch.rebuild({ ...edit, expected: tip?.commit });

@@ -187,7 +187,7 @@ async function recordEvent(stack: Stack, event: ClusterEvent): Promise<void> {
     await cluster.recordEvent(event);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    log.debug("an event was not recorded", { code: error.code, reason: event.reason });
+    log.debug("failed to record an Event", { code: error.code, reason: event.reason });
   }
 }
 

@@ -24,7 +24,7 @@ export async function refreshTip(stack: Stack): Promise<boolean> {
     const tip = await source.findTip();
     if (tip !== stack.unreadableTip) clearRefusal(stack);
     if (tip === stack.tip) return false;
-    log.info("the branch moved", { stack: stack.setup.config.name, commit: tip });
+    log.info("the branch points to a new commit", { stack: stack.setup.config.name, commit: tip });
     stack.tip = tip;
     return true;
   } catch (error) {
@@ -114,7 +114,7 @@ export async function warnOfRewrite(stack: Stack): Promise<void> {
   const rewrite = await findRewrite(source, { before, tip });
   if (rewrite === undefined) return;
   const [next, last] = [shortCommit(tip), shortCommit(before)];
-  log.warn(`commit ${next} does not follow ${last}, which was in force: ${rewrite}`, {
+  log.warn(`commit ${next} is not a descendant of the previous revision ${last}: ${rewrite}`, {
     stack: stack.setup.config.name,
     commit: tip,
     before,
@@ -142,7 +142,7 @@ async function findRewrite(
       case "ancestor":
         return undefined;
       case "descendant":
-        return "the branch was set back";
+        return "the branch was reset to an earlier commit";
       case "diverged":
         return "the branch's history was rewritten";
       case "unknown":
@@ -152,7 +152,7 @@ async function findRewrite(
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     if (error.code !== "lost-commit") return undefined;
-    return "the repository does not have that one, its history was rewritten or it is another repository";
+    return "the previous revision is not in the repository; the history was rewritten or this is a different repository";
   }
 }
 

@@ -171,7 +171,9 @@ function takeOver(stack: Stack): void {
 function tellHolder(stack: Stack, holder: string | undefined): void {
   const { config, ports } = stack.setup;
   if (holder === undefined) {
-    ports.log.info("the stack's Lease is free: this agent takes over", { stack: config.name });
+    ports.log.info("acquired the stack's Lease; this agent is now the leader", {
+      stack: config.name,
+    });
     return;
   }
   ports.log.info(explainWatching(), { stack: config.name, holder });

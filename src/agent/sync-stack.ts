@@ -115,7 +115,7 @@ async function waitForHolder(stack: Stack, options: SyncOptions): Promise<StackS
   }
   throw new ClusterError(
     "conflict",
-    `stack ${stack.setup.config.name}: ${holder} holds its Lease and did not bring it to rest in time; look at its log, or stop it`,
+    `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; check its log, or stop it`,
   );
 }
 
@@ -136,7 +136,7 @@ async function askHolder(
 async function beginToWait(stack: Stack, holder: string): Promise<void> {
   stack.isHolder = false;
   const name = stack.setup.config.name;
-  stack.setup.ports.log.info("a running agent holds the stack; waiting for it", {
+  stack.setup.ports.log.info("a running agent holds the stack's Lease; waiting for it to sync", {
     stack: name,
     holder,
   });

@@ -35,7 +35,7 @@ export async function takeKeys(stack: Stack, mayCreate: boolean): Promise<Keys> 
 
 function explainSilence(state: FollowingState | undefined): string {
   const reason = state?.reason ?? "";
-  return reason === "" ? "their keys were not read yet" : reason;
+  return reason === "" ? "the digest keys have not been read yet" : reason;
 }
 
 async function createKeys(stack: Stack): Promise<Keys> {
@@ -100,7 +100,7 @@ function openSecret({ setup }: Stack, secret: JsonObject): Keys {
   return known === "none"
     ? {
         keys: undefined,
-        reason: `${name} holds no key (k1: at least 16 bytes); delete it and it is made anew`,
+        reason: `${name} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`,
       }
     : { keys: known, reason: "" };
 }

@@ -43,7 +43,7 @@ export async function takeTurn(stack: LeavingStack, options: TurnOptions): Promi
     if (clock.now() >= deadlineMs || options.signal.aborted) {
       throw new ClusterError(
         "conflict",
-        `stack ${stack.name}: ${state.holder} still syncs it and would take it again; nothing was let go`,
+        `stack ${stack.name}: nothing was released, because ${state.holder} still syncs the stack and would manage the objects again; set their mode to off, or stop that agent`,
       );
     }
     // oxlint-disable-next-line no-await-in-loop -- see above
@@ -69,10 +69,7 @@ function holdTurn({ ports, name: stack }: LeavingStack, name: string): Turn {
       if (clock.now() < renewAtMs) return;
       const state = await lease.hold(name);
       if (state.kind === "taken") {
-        throw new ClusterError(
-          "conflict",
-          `stack ${stack}: ${state.holder} took its Lease meanwhile`,
-        );
+        throw new ClusterError("conflict", `stack ${stack}: lost the Lease to ${state.holder}`);
       }
       renewAtMs = clock.now() + RENEW_MS;
     },

@@ -95,7 +95,7 @@ async function send(
     commitDesk.paceUntilMs = clock.now() + PACE_MS;
   } catch (error) {
     if (!(error instanceof ForgeError)) throw error;
-    log.warn(`the commit status waits: ${error.message}`, {
+    log.warn(`cannot update the commit status: ${error.message}`, {
       stack: setup.config.name,
       code: error.code,
     });

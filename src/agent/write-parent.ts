@@ -94,7 +94,7 @@ export async function writeParent(stack: Stack, change: ParentChange): Promise<b
   }
   throw new ClusterError(
     "conflict",
-    `ConfigMap/${stack.setup.parent.namespace}/${stack.setup.parent.name}: somebody else keeps writing the stack's parent; is a second agent running without a Lease?`,
+    `ConfigMap/${stack.setup.parent.namespace}/${stack.setup.parent.name}: another client keeps updating the state ConfigMap; check for a second agent running without a Lease`,
   );
 }
 
@@ -169,13 +169,13 @@ async function readSeenParent(stack: Stack): Promise<SeenParent> {
     case "unreadable":
       throw new ClusterError(
         "forbidden",
-        `${name}: the stack's parent cannot be read: ${sighting.reason}`,
+        `${name}: cannot read the state ConfigMap: ${sighting.reason}`,
       );
     case "present":
       if (isForeignParent(sighting.object, stack.setup.rules.applySetId)) {
         throw new ClusterError(
           "not-ours",
-          `${name}: is the parent of another tool's ApplySet; give the stack another name`,
+          `${name}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
         );
       }
       return { live: sighting.object, content: await joinEarlier(stack, sighting.object) };

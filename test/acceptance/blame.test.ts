@@ -70,7 +70,7 @@ describeReal("Who owns what, as it is judged", () => {
     expect(lines.find((line) => line.includes("data.deep"))).toMatch(
       /^painter Update \S+ data\.deep = "11" \(foreign: Git sets it; Git says "9"\)$/,
     );
-    expect(lines.find((line) => line.includes("revision"))).toMatch(/\(Lockstep's own mark\)$/);
+    expect(lines.find((line) => line.includes("revision"))).toMatch(/\(Lockstep metadata\)$/);
   });
 
   test("F1: where the commit that was applied cannot be had, Git's newest counts, and that is said", async () => {

@@ -86,7 +86,7 @@ describeReal("Fights over any kind", () => {
       `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
     ]);
     expect(contestOf(scene.stack.stack.status, id)).toMatch(
-      isRemoval ? /^somebody took / : /^rival took /,
+      isRemoval ? /^somebody changed / : /^rival changed /,
     );
 
     scene.clock.move(MINUTE_MS);
@@ -119,7 +119,7 @@ describeReal("Fights over any kind", () => {
       // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await take(scene, targetIn(namespace, core), { as: "rival", patch });
     }
-    expect(contestOf(stack.status, coreId)).toMatch(/^rival took /);
+    expect(contestOf(stack.status, coreId)).toMatch(/^rival changed /);
     expect(contestOf(stack.status, otherId)).toBeUndefined();
 
     const { status, writes } = await take(scene, targetIn(namespace, other), {

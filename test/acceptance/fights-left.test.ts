@@ -20,7 +20,7 @@ import { openTestStack } from "../support/test-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const FILE = "0/configmap-colours.yaml";
-const FIVE = "painter took data.sky 5 times";
+const FIVE = "painter changed data.sky 5 times";
 
 interface Contested extends FightScene {
   readonly target: Target;
@@ -41,7 +41,9 @@ async function openContested(): Promise<Contested> {
   const scene = await openFight([COLOURS]);
   const target = targetIn(scene.stack.namespace, COLOURS);
   const id = idIn(scene.stack.namespace, COLOURS);
-  expect(contestOf(await paint(scene, target, 6), id)).toBe(`${FIVE}: reverts go on, more slowly`);
+  expect(contestOf(await paint(scene, target, 6), id)).toBe(
+    `${FIVE}: further reverts are rate-limited`,
+  );
   return { ...scene, target, id };
 }
 
@@ -94,7 +96,7 @@ describeReal("Fights that nobody answers any more", () => {
     await label(target, "lockstep.dev/skip-reconciliation=true");
     const { status } = await look(scene, target);
     expect(told(status, id)).toEqual([
-      expect.stringMatching(`^${FIVE}: no longer reverted: nothing of it is written \\(label `),
+      expect.stringMatching(`^${FIVE}: no longer reverted: no changes are applied \\(label `),
       "calm",
     ]);
     await label(target, "lockstep.dev/skip-reconciliation-");
@@ -102,7 +104,7 @@ describeReal("Fights that nobody answers any more", () => {
     const after = await look(scene, target);
     expect(after.writes).toEqual(["patch configmaps/colours 200"]);
     expect(after.status.fights.map(explainFight)).toEqual([
-      "painter took data.sky 6 times: reverts go on, more slowly",
+      "painter changed data.sky 6 times: further reverts are rate-limited",
     ]);
   });
 
@@ -112,7 +114,7 @@ describeReal("Fights that nobody answers any more", () => {
       merge: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
     });
     await scene.stack.commit({ [FILE]: null, "other.yaml": OTHER });
-    const dropped = `${FIVE}: no longer reverted: Git no longer has it`;
+    const dropped = `${FIVE}: no longer reverted: removed from Git`;
     const status = await passUntil(
       scene.stack,
       "it is an orphan",
@@ -136,7 +138,7 @@ describeReal("Fights that nobody answers any more", () => {
     const scene = await openFight([COLOURS]);
     const status = await paint(scene, targetIn(scene.stack.namespace, COLOURS), 2);
     expect(told(status, idIn(scene.stack.namespace, COLOURS))).toEqual([
-      "painter took data.sky 2 times: reverted each time, within the budget",
+      "painter changed data.sky 2 times: reverted each time, within the budget",
       "calm",
     ]);
   });
@@ -147,7 +149,7 @@ describeReal("Fights that nobody answers any more", () => {
     clock.move(MINUTE_MS);
     await look(before, target);
     expect(await contestsOf(before)).toEqual([
-      "2 painter took data.sky 6 times: reverts go on, more slowly",
+      "2 painter changed data.sky 6 times: further reverts are rate-limited",
     ]);
     const after = await reopen(before, []);
     await passUntil(after.stack, "it has looked", ({ objects }) => objects.length === 1);
@@ -155,7 +157,7 @@ describeReal("Fights that nobody answers any more", () => {
     clock.move(2 * MINUTE_MS);
     await look(after, target);
     expect(await contestsOf(after)).toEqual([
-      "3 painter took data.sky 7 times: reverts go on, more slowly",
+      "3 painter changed data.sky 7 times: further reverts are rate-limited",
     ]);
   });
 });

@@ -65,7 +65,7 @@ describeReal("Fights and restarts", () => {
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);
-    expect(contestOf(after.stack.stack.status, id)).toMatch(/^painter took data\.sky 5 times/);
+    expect(contestOf(after.stack.stack.status, id)).toMatch(/^painter changed data\.sky 5 times/);
 
     after.clock.move(MINUTE_MS);
     expect((await look(after, target)).writes).toEqual(["patch configmaps/colours 200"]);

@@ -58,7 +58,7 @@ async function playSlowRound(
   expect(held.status.drift[0]).toMatchObject({ path: "/data/sky", action: "contested" });
   const dueMs = Date.parse(held.status.drift[0]?.nextRevertAt ?? "");
   expect(Math.ceil((dueMs - clock.now()) / MINUTE_MS)).toBe(minutes);
-  expect(contestOf(held.status, id)).toMatch(/^painter took data\.sky \d times/);
+  expect(contestOf(held.status, id)).toMatch(/^painter changed data\.sky \d times/);
   expect(await skyOf(sky)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
@@ -98,7 +98,7 @@ describeReal("Fights", () => {
     }
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
     expect(await eventsOf(sky, "Contested")).toEqual([
-      "5 painter took data.sky 9 times: reverts go on, more slowly",
+      "5 painter changed data.sky 9 times: further reverts are rate-limited",
     ]);
 
     clock.move(10 * MINUTE_MS);
@@ -119,7 +119,7 @@ describeReal("Fights", () => {
       { id, path: "/data/sky", managers: ["painter"], count: 10, contested: false },
     ]);
     expect(markdown).toMatch(
-      /`painter` took `data\.sky` 10 times .*; contested earlier, since then reverted within the budget/,
+      /`painter` changed `data\.sky` 10 times .*; contested earlier, since then reverted within the budget/,
     );
   });
 
@@ -136,7 +136,9 @@ describeReal("Fights", () => {
     // The object's bucket holds four times as much as a path's. An addition is a transfer and an apply.
     expect(written).toEqual([2, 2, 2, 2, 2, 2, 2, 2, 0, 0, 0, 0]);
     const held = await look(sky, sky.target);
-    expect(contestOf(held.status, id)).toMatch(/painter-0 and .*painter-11 took the whole object/);
+    expect(contestOf(held.status, id)).toMatch(
+      /painter-0 and .*painter-11 changed the whole object/,
+    );
     expect(held.status.drift.filter(({ action }) => action === "contested")).toHaveLength(4);
 
     clock.move(MINUTE_MS);
@@ -154,7 +156,7 @@ describeReal("Fights", () => {
       // oxlint-disable-next-line no-await-in-loop -- one round after the other
       const { writes, status } = await paint(sky, `grey-${minutes}`);
       expect(writes).toEqual([]);
-      expect(contestOf(status, id)).toContain("its reverts are stopped");
+      expect(contestOf(status, id)).toContain("reverts are paused");
       expect(status.drift[0]).toMatchObject({ action: "contested" });
       expect(status.drift[0]).not.toHaveProperty("nextRevertAt");
     }

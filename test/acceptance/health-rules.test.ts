@@ -34,13 +34,13 @@ describeReal("health rules of the config", () => {
     }
     await passes(stack, 3);
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
-      "Database/db NotReady wants ready has the health rule does not say ready: status.phase is missing, status.replicas is missing, spec.replicas is 2, status.error is missing",
+      "Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is missing, status.replicas is missing, spec.replicas is 2, status.error is missing",
     ]);
     expect(await seen({ phase: "Creating", replicas: 2 })).toEqual([
-      `Database/db NotReady wants ready has the health rule does not say ready: status.phase is "Creating", status.replicas is 2, spec.replicas is 2, status.error is missing`,
+      `Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is "Creating", status.replicas is 2, spec.replicas is 2, status.error is missing`,
     ]);
     expect(await seen({ phase: "Ready", replicas: 1 })).toEqual([
-      `Database/db NotReady wants ready has the health rule does not say ready: status.phase is "Ready", status.replicas is 1, spec.replicas is 2, status.error is missing`,
+      `Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is "Ready", status.replicas is 1, spec.replicas is 2, status.error is missing`,
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(stack.object(idIn(stack.namespace, object({})))?.phase).toBe("ApplyingChanges");
@@ -67,11 +67,11 @@ describeReal("health rules of the config", () => {
     expect(stack.object(id)?.cause).toEqual({
       pod: "",
       reason: "Failed",
-      message: `the health rule says failed: status.phase is "Broken"`,
+      message: `the health rule reports a failure: status.phase is "Broken"`,
     });
     await passes(stack, 2);
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
-      `Database/db Stalled wants ready has the health rule says failed: status.phase is "Broken"`,
+      `Database/db Stalled wants ready has the health rule reports a failure: status.phase is "Broken"`,
     ]);
     expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
 
@@ -91,7 +91,7 @@ describeReal("health rules of the config", () => {
     await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Ready" });
     await passes(stack, 3);
-    const held = "Database/db NotReady wants ready has it has never written status";
+    const held = "Database/db NotReady wants ready has it has no status yet";
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([held]);
     expect(stack.object(id)?.phase).toBe("ApplyingChanges");
 

@@ -88,7 +88,7 @@ describeReal("verdicts on objects of the real controllers", () => {
       `NotReady: Available is False: ServiceNotFound: service/none in "${namespace}" is not present`,
     );
     expect(await scene.judge(webhook)).toBe(
-      "NotReady: no CA is put in yet, which its annotation cert-manager.io/inject-ca-from asks for",
+      "NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet",
     );
     await admin().patch(
       targetOf(webhook),

@@ -17,7 +17,7 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     });
     await scene.untilVerdict(
       set,
-      "RollingOut: 1 of 3 pods updated, 2 old pods still there (partition 2)",
+      "RollingOut: 1 of 3 pods updated, 2 old pods remaining (partition 2)",
     );
     await patch(set, { updateStrategy: { rollingUpdate: { partition: 0 } } });
     await scene.untilVerdict(set, "ok");
@@ -32,12 +32,12 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     await patch(set, nextTemplate());
     await scene.untilVerdict(
       set,
-      "RollingOut: 0 of 2 pods updated, 2 old pods still there (update strategy OnDelete)",
+      "RollingOut: 0 of 2 pods updated, 2 old pods remaining (update strategy OnDelete)",
     );
     await deletePods(scene, "x-0");
     await scene.untilVerdict(
       set,
-      "RollingOut: 1 of 2 pods updated, 1 old pod still there (update strategy OnDelete)",
+      "RollingOut: 1 of 2 pods updated, 1 old pod remaining (update strategy OnDelete)",
     );
     await deletePods(scene, "x-1");
     await scene.untilVerdict(set, "ok");
@@ -65,7 +65,7 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     await patch(set, nextTemplate());
     await scene.untilVerdict(
       set,
-      "RollingOut: 0 of 1 pods updated, 1 old pod still there (update strategy OnDelete)",
+      "RollingOut: 0 of 1 pods updated, 1 old pod remaining (update strategy OnDelete)",
     );
     await deletePods(scene, ...(await podNames(scene)));
     await scene.untilVerdict(set, "ok");
@@ -81,7 +81,7 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     await scene.create(set);
     await scene.untilVerdict(set, "ok");
     await patch(set, nextTemplate());
-    await scene.untilVerdict(set, "RollingOut: 1 of 1 pods updated, 1 old pod still there");
+    await scene.untilVerdict(set, "RollingOut: 1 of 1 pods updated, 1 old pod remaining");
     await scene.untilVerdict(set, "ok");
     expect(await podNames(scene)).toHaveLength(1);
   });

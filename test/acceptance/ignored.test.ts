@@ -112,8 +112,8 @@ describeReal("Ignored paths", () => {
     const args = ["spec", "template", "spec", "containers", 0, "args"] as const;
     expect(valueAt(await admin().get(target), ...args)).toEqual(["a", "b"]);
     expect(status.lints.map(({ what }) => what)).toEqual([
-      "ignore of spec.template.spec.containers[name=web].args[0] has no effect on " +
-        `${idIn(stack.namespace, manifest)}: spec.template.spec.containers[name=web].args is owned as a whole; ignore that`,
+      "ignoring spec.template.spec.containers[name=web].args[0] has no effect on " +
+        `${idIn(stack.namespace, manifest)}: spec.template.spec.containers[name=web].args is an atomic field; ignore the whole field`,
     ]);
   });
 

@@ -148,7 +148,7 @@ describeReal("Jobs", () => {
     const { refusals } = await stack.sync();
     await passes(stack, 2);
     expect(refusals.map(({ message }) => message)).toEqual([
-      expect.stringContaining("it is not deleted to be made anew, because a new one is refused"),
+      expect.stringContaining("it was not recreated, because the replacement would be rejected"),
     ]);
     expect(await writesOfJob(stack, mark)).toEqual([]);
     expect(uidOf(await admin().get(targetIn(stack.namespace, old)))).toBe(uidOf(before));
@@ -162,7 +162,7 @@ describeReal("Jobs", () => {
     const refused = await stack.sync();
     expect(refused.refusals.map(({ message }) => message)).toEqual([
       expect.stringContaining(
-        'with lockstep.dev/recreate: "allowed" in Git it is deleted and made anew',
+        'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object',
       ),
     ]);
 

@@ -32,10 +32,10 @@ describeReal("Differences that a rule lets be", () => {
     const expected = [
       `${id}: tuner changed data.depth from "9" to "11"`,
       "recorded",
-      "left: a rule of the configuration lets it be (ownership.allow tuner on /data/depth)",
+      "not reverted: ignored by a rule (ownership.allow tuner on /data/depth)",
       `${id}: painter-1 changed data.sky from "blue" to "red"`,
       "recorded",
-      "left: a rule of the configuration lets it be (ignore /data/sky of painter*)",
+      "not reverted: ignored by a rule (ignore /data/sky of painter*)",
     ];
     // By the server's judgement, and by what was verified before.
     for (const _ of ["first", "second"]) {

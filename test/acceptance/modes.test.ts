@@ -86,7 +86,7 @@ describeReal("Modes", () => {
       "apply observe",
     ]);
     expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
-      "keep: the mode observe deletes nothing",
+      "keep: mode observe disables pruning",
     ]);
     expect((await writesSince(observer, mark)).map(briefEntry)).toEqual([]);
 
@@ -144,7 +144,7 @@ describeReal("Modes", () => {
     await eventually("it has looked", () => agent.said().includes("in sync"));
     const mark = await auditMark();
     await edit(stack, SKY, "s/blue/red/");
-    await eventually("it has seen the edit", () => agent.said().includes("left as it is"));
+    await eventually("it has seen the edit", () => agent.said().includes("left unchanged"));
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
     await agent.configure(["modes: [{ kind: ConfigMap, mode: enforce }]", "mode: observe"]);
     await eventually("it is as Git says", async () => (await colourOf(stack, SKY)) === "blue");
@@ -165,13 +165,13 @@ describeReal("Modes", () => {
     expect(driftOf(restarted, SKY)).toEqual([
       "changed /data/colour by kubectl-edit: observed (create-only)",
     ]);
-    const note = "Git wants something else; create-only leaves it as it is";
+    const note = "it differs from Git; mode create-only never updates it";
     const id = idIn(stack.namespace, SKY);
     expect(restarted.object(id)?.conditions.map(({ message }) => message)).toContain(note);
 
     await restarted.commit({ "configmap-sky.yaml": null });
     expect((await restarted.sync()).orphans).toMatchObject([
-      { id, action: "keep", reason: "the mode create-only that Git gave it deletes nothing" },
+      { id, action: "keep", reason: "mode create-only (set by annotation) disables pruning" },
     ]);
     // Also an agent that never saw it in Git.
     const later = await openTestStack({ like: stack });
@@ -230,7 +230,7 @@ describeReal("Modes", () => {
     expect(status.inSync).toBe(false);
     expect(blockersOf(stack, web)).toEqual(["Deployment/db VersionBehind wants 2.0.0 has 1.0.0"]);
     expect(stack.object(web)?.blockers[0]?.note).toBe(
-      "its mode observe (by its annotation) leaves it as it is",
+      "it is not updated in mode observe (set by annotation)",
     );
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
 

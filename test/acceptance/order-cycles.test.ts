@@ -32,14 +32,14 @@ describeReal("cycles of references", () => {
     const [a, b] = [agentId(stack, "fleet-a"), agentId(stack, "fleet-b")];
     expect(inSync).toBe(false);
     expect(cycles).toEqual([[a, b]]);
-    const message = `agent-fleet-a.yaml:1:1: ${a} waits for itself: ${a} → ${b} (association:spec.fleetServerRef) → ${a} (association:spec.fleetServerRef)`;
+    const message = `agent-fleet-a.yaml:1:1: ${a} is in a dependency cycle: ${a} → ${b} (association:spec.fleetServerRef) → ${a} (association:spec.fleetServerRef)`;
     expect(refusals.map((each) => [each.id, each.code])).toEqual([
       [a, "refused-component"],
       [b, "refused-component"],
     ]);
     expect(refusals[0]?.message).toContain(message);
     expect(blockersOf(stack, agentId(stack, "managed"))).toEqual([
-      expect.stringMatching(/^Agent\/fleet-b Refused wants applied has .*waits for itself/),
+      expect.stringMatching(/^Agent\/fleet-b Refused wants applied has .*is in a dependency cycle/),
     ]);
 
     // Taking one reference away is all that is needed.

@@ -31,9 +31,9 @@ describeReal("a circle that what runs closes", () => {
     const range = "8.19 - 8.20";
     await stack.commit(lowered({ kibana: rules, rules: `${es}@${range}` }));
     const message =
-      "no order of writes lets any of these go first: " +
+      "these objects block each other: " +
       `${rules} → ${es} (${range}, annotation:lockstep.dev/after) → ${kibana} (lockstep, association:spec.elasticsearchRef) → ${rules} (rolled-out, annotation:lockstep.dev/after); ` +
-      `in Git, drop or loosen ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
+      `in Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
     const told = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
     expect(deadlocks(await stack.preview())).toEqual(told);
     expect(deadlocks(await stack.pass())).toEqual(told);

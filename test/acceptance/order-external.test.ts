@@ -70,14 +70,14 @@ describeReal("targets outside the cluster", () => {
     {
       fails: "401",
       handle: saysStatus(401),
-      have: "it refuses the credentials of its Secret (401)",
+      have: "it rejected the credentials in its Secret (401)",
     },
     { fails: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
-    { fails: "time-out", handle: () => undefined, have: "it did not answer in time" },
+    { fails: "time-out", handle: () => undefined, have: "the request to it timed out" },
     {
       fails: "redirect",
       handle: saysStatus(302, { location: "/elsewhere" }),
-      have: "it redirects, which is not followed",
+      have: "it returned a redirect, which Lockstep does not follow",
     },
     { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
   ])(
@@ -129,7 +129,7 @@ describeReal("targets outside the cluster", () => {
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
     expect(heldBy(stack)).toEqual([
-      `Secret/outside ExternalUnreachable wants ${NEW} has its name leads to a loopback or link-local address, or to the API server itself`,
+      `Secret/outside ExternalUnreachable wants ${NEW} has its host resolves to a loopback or link-local address, or to the API server`,
     ]);
     expect(server.requests).toEqual([]);
   });

@@ -42,7 +42,9 @@ describeReal("gates of a reference", () => {
     const strange = await scene.untilKibanaHeld("the strange one is seen", (line) =>
       line.includes("latest"),
     );
-    expect(strange).toBe(`Elasticsearch/logs VersionUnknown wants ${NEW} has latest is no version`);
+    expect(strange).toBe(
+      `Elasticsearch/logs VersionUnknown wants ${NEW} has latest is not a valid version`,
+    );
     await passes(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
   });
@@ -67,7 +69,7 @@ describeReal("gates of a reference", () => {
     await eventually("the stored status says what was let through", async () => {
       await stack.pass();
       return (await storedStatus(stack)).includes(
-        `${elasticId("Elasticsearch", stack.namespace, "logs")} (lockstep) counts as allowed by unknownVersion: status reports no version`,
+        `${elasticId("Elasticsearch", stack.namespace, "logs")} (lockstep) is allowed by unknownVersion: status reports no version`,
       );
     });
     // The association of ApmServer says nothing of the kind.

@@ -11,7 +11,7 @@ import { admin, describeReal } from "../support/real-cluster.ts";
 import { openTestStack, type TestStack } from "../support/test-stack.ts";
 import { untilSeen } from "../support/until-seen.ts";
 
-const NOTHING = "NothingRuns: it is scaled to 0; the version of its live spec counts";
+const NOTHING = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 
 describeReal("targets of which nothing runs", () => {
   test.each(["Deployment", "StatefulSet"])(

@@ -173,7 +173,7 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     // Stacks of other tests may have other kinds that this user does not see either.
     expect(blockersOf(stack, id)).toContainEqual(
       expect.stringMatching(
-        /^Kibana\/\* Unreadable wants 8.19.2 has its objects cannot be listed \(.+\), so nobody knows .+; let the agent get, list and watch this kind/,
+        /^Kibana\/\* Unreadable wants 8.19.2 has its objects cannot be listed \(.+\), so a dependent may still run .+; grant the agent get, list and watch on this kind/,
       ),
     );
     expect(await writesSince(stack, mark)).toEqual([]);

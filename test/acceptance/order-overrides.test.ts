@@ -70,7 +70,7 @@ describeReal("an order that the user writes", () => {
     expect(cycles).toEqual([[idA, idB]]);
     expect(refusals.map(({ id }) => id)).toEqual([idA, idB]);
     expect(refusals[0]?.message).toContain(
-      `configmap-a.yaml:1:1: ${idA} waits for itself: ${idA} → ${idB} (annotation:${AFTER}) → ${idA} (annotation:${AFTER})`,
+      `configmap-a.yaml:1:1: ${idA} is in a dependency cycle: ${idA} → ${idB} (annotation:${AFTER}) → ${idA} (annotation:${AFTER})`,
     );
   });
 });

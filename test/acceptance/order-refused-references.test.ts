@@ -12,14 +12,14 @@ const VERSION = { version: "9.1.0" };
 
 /** References that contradict themselves, each with what is said of it. */
 const ROWS: readonly { readonly ref: JsonObject; readonly said: string }[] = [
-  { ref: { name: "logs", secretName: "outside" }, said: "secretName stands beside name" },
+  { ref: { name: "logs", secretName: "outside" }, said: "secretName is set together with name" },
   {
     ref: { secretName: "outside", namespace: "elsewhere" },
-    said: "namespace stands beside secretName",
+    said: "namespace is set together with secretName",
   },
   {
     ref: { secretName: "outside", serviceName: "http" },
-    said: "serviceName stands beside secretName",
+    said: "serviceName is set together with secretName",
   },
   { ref: { serviceName: "http" }, said: "serviceName is set without name" },
   { ref: { namespace: "elsewhere" }, said: "namespace is set without name" },

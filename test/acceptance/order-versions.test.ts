@@ -27,8 +27,8 @@ const FULL = `
   8.1.0          | v8.1.0         | applied
   8.1.0          | none           | VersionUnknown wants 8.1.0 has status reports no version
   8.1.0          | empty          | VersionUnknown wants 8.1.0 has status reports no version
-  8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is no version
-  8.1.0          | 8              | VersionUnknown wants 8.1.0 has 8 is no version
+  8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is not a valid version
+  8.1.0          | 8              | VersionUnknown wants 8.1.0 has 8 is not a valid version
 `;
 
 /** The same by Elastic's own rule: major and minor count. */
@@ -37,7 +37,7 @@ const BY_MINOR = `
   8.1.0          | 8.1.0-SNAPSHOT | applied
   8.2.0          | 8.1.9          | VersionBehind wants 8.2.0 has 8.1.9
   9.0.0          | 8.19.9         | VersionBehind wants 9.0.0 has 8.19.9
-  8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is no version
+  8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is not a valid version
 `;
 
 describeReal("versions on an edge of the server", () => {

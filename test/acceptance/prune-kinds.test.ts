@@ -89,7 +89,7 @@ describeReal("Prune of kinds that come and go", () => {
       stack,
       "the gadgets are out of sight",
       ({ orphans }) =>
-        orphans.length === 1 && orphans[0]?.reason.includes("does not serve") === true,
+        orphans.length === 1 && orphans[0]?.reason.includes("does not currently serve") === true,
     );
     expect(waits.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([`hold ${base}`]);
     await stack.pass();

@@ -30,9 +30,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     await shop.pass();
     // Its stack has it in Git still.
     expect(reasonsOf(shop)).toEqual([
-      expect.stringMatching(
-        /^hold waits for ConfigMap\/[^ ]+\/two: Git says that it depends on it/,
-      ),
+      expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two, which depends on it in Git/),
     ]);
     await drop(billing, "two");
     await eventually("both are gone", async () => {

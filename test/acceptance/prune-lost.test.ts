@@ -121,7 +121,7 @@ describeReal("Prune after the parent was lost", () => {
     const stack = await open(DATABASE);
     stack.start();
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
-    await stack.until("it was taken back", ({ inSync, drift }) => inSync && drift.length > 0);
+    await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // A status that is still to be written would bring it back by itself.
     const before = await eventually("all is written", async () => {
       const live = await admin().get(targetOf(parentOf(stack)));
@@ -145,7 +145,7 @@ describeReal("Prune after the parent was lost", () => {
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
     expect(status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(
-        /, and \d+ more kinds may not be listed: |more kinds may not be listed: /,
+        /, and \d+ more kinds cannot be listed \(permission denied\): |more kinds cannot be listed \(permission denied\): /,
       ),
     ]);
     expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeUndefined();

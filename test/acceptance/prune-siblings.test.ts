@@ -52,7 +52,7 @@ describeReal("Prune beside other stacks of the config", () => {
       {
         id: idIn(shop.namespace, TWO),
         action: "keep",
-        reason: `it moves to the stack ${family.names[1]}`,
+        reason: `it is moving to stack ${family.names[1]}`,
       },
     ];
     expect((await shop.preview()).orphans).toMatchObject(expected);
@@ -95,7 +95,7 @@ describeReal("Prune beside other stacks of the config", () => {
     expect(status.orphans).toMatchObject([
       {
         action: "hold",
-        reason: `nobody knows yet whether it moves to the stack ${family.names[1]}, which is not looked at`,
+        reason: `it may be moving to stack ${family.names[1]}, whose manifests are not loaded yet`,
       },
     ]);
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
@@ -133,7 +133,7 @@ describeReal("Prune beside other stacks of the config", () => {
     billing.start();
     await drop(shop, "one");
     await shop.until("Git of the other stack is in the way", ({ orphans }) =>
-      orphans.some(({ reason }) => reason.includes("Git says that it depends on it")),
+      orphans.some(({ reason }) => reason.includes("which depends on it in Git")),
     );
     await billing.commit(manifestFiles(using(undefined, { "test.lockstep.dev/ready": "never" })));
     const web = idIn(shop.namespace, using(undefined));
@@ -141,7 +141,7 @@ describeReal("Prune beside other stacks of the config", () => {
       orphans.some(
         ({ reason }) =>
           reason ===
-          `waits for ${web} of the stack ${billing.name}: it may still use it until it is rolled out`,
+          `waits for ${web} in stack ${billing.name}, which may use it until its rollout completes`,
       ),
     );
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();

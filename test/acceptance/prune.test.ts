@@ -84,7 +84,9 @@ describeReal("Prune", () => {
       `hold ${idIn(stack.namespace, DATABASE)}`,
       `prune ${idIn(stack.namespace, WEB)}`,
     ]);
-    expect(orphans[0]?.reason).toBe(`waits for ${idIn(stack.namespace, WEB)}: it goes first`);
+    expect(orphans[0]?.reason).toBe(
+      `waits for ${idIn(stack.namespace, WEB)}, which must be pruned first`,
+    );
     await stack.pass();
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeDefined();
     await patchAsX(web, { metadata: { finalizers: null } });
@@ -144,7 +146,7 @@ describeReal("Prune", () => {
     await stack.commit(dropped, "Drop them");
     const held = await stack.sync();
     expect(held.orphans.map(({ action }) => action)).toEqual(many.map(() => "hold"));
-    expect(held.orphans[0]?.reason).toContain("Git dropped 12 objects of 13 at once");
+    expect(held.orphans[0]?.reason).toContain("prune limit exceeded (12 objects of 13)");
     expect(await deletesSince(stack, mark)).toEqual([]);
     await stack.commit(
       { "note.md": "yes" },

@@ -60,7 +60,7 @@ describeReal("objects that cannot be changed, and that somebody else changed", (
       false,
       ["immutable"],
     ]);
-    expect(refusals[0]?.message).toContain("nothing shows that this stack ever applied it");
+    expect(refusals[0]?.message).toContain("there is no record that this stack applied it");
     expect(await writesOf(stack, mark, wanted)).toEqual([]);
     const live = await admin().get(target);
     expect([uidOf(live), live["spec"]]).toEqual([uidOf(made), made["spec"]]);

@@ -23,7 +23,7 @@ import {
   writesOf,
 } from "../support/unchangeable.ts";
 
-const HELP = 'with lockstep.dev/recreate: "allowed" in Git it is deleted and made anew';
+const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
 
 /** What cannot be changed in place, with the field that the refusal has to name. */
 interface Row {
@@ -230,7 +230,7 @@ describeReal("objects that cannot be changed", () => {
     const { objects } = stack.stack.status;
     expect(objects.map(({ phase }) => phase)).toEqual(objects.map(() => "Stalled"));
     for (const { cause } of objects) {
-      expect(cause?.message).toContain("it is never deleted to be made anew");
+      expect(cause?.message).toContain("Lockstep will not recreate it");
     }
     const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
     expect(entries.filter(({ verb }) => verb === "delete")).toEqual([]);

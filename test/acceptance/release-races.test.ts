@@ -108,7 +108,7 @@ describeReal("A second writer between two requests of a release", () => {
     );
     expect(released).toMatchObject({
       outcome: "not-ours",
-      message: "it is of other by now, which somebody else syncs",
+      message: "it is now managed by other",
     });
     const after = await admin().get(target);
     expect([labelOf(after, STACK), labelOf(after, PART_OF)]).toEqual(Object.values(labels));
@@ -150,7 +150,7 @@ describeReal("A second writer between two requests of a release", () => {
       beforeEach: async () => undefined,
     });
     expect(left.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
-    expect(left.objects[0]?.message).toMatch(/stop that, then repeat this$/);
+    expect(left.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);
     expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
     expect([valueAt(after, "data", "count"), labelOf(after, STACK)]).toEqual(["5", stack.name]);
@@ -170,7 +170,7 @@ describeReal("A second writer between two requests of a release", () => {
     });
     const released = await letSkyGo(stack, "beforeRead", async () => undefined);
     expect(released.outcome).toBe("refused");
-    expect(released.message).toContain("put back in the same request");
+    expect(released.message).toContain("restored during the update");
   });
 });
 

@@ -60,8 +60,8 @@ describeReal("Released paths", () => {
     expect(ownersOf(live, "spec.replicas")).toEqual([]);
     expect(status).toMatchObject({ drift: [], fights: [] });
     expect(status.lints.map(({ what }) => what)).toEqual([
-      `spec.replicas of ${idIn(stack.namespace, web())} counts only when the object is created: ` +
-        `${idIn(stack.namespace, autoscaler())} sets it; leave it out`,
+      `spec.replicas of ${idIn(stack.namespace, web())} is applied only when the object is created: ` +
+        `${idIn(stack.namespace, autoscaler())} sets it; remove it from the manifest`,
     ]);
   });
 

@@ -209,7 +209,7 @@ function refusalsOf({ refusals }: StackStatus): readonly string[] {
   return refusals
     .map(({ code, message }) => {
       if (message.startsWith("the drift report is queued: ")) return `report ${code}`;
-      return /^(the )?pull request (\d+ )?waits: /.test(message)
+      return /^cannot update (the )?pull request( \d+)?: /.test(message)
         ? `request ${code}`
         : `source ${code}`;
     })

@@ -30,7 +30,7 @@ function slowReader(name: string, annotations: JsonObject): JsonObject {
 
 const SLOW = { "test.lockstep.dev/ready-after": "1500ms" };
 const NEVER = { "test.lockstep.dev/ready": "never" };
-const WAITS = "its pods restart once the rollout that goes on is done";
+const WAITS = "its pods restart after the current rollout";
 
 function dueOf(stack: TestStack, workload: JsonObject): string {
   const conditions = stack.object(idIn(stack.namespace, workload))?.conditions ?? [];

@@ -70,7 +70,7 @@ describeReal("a Secret that never stops changing", () => {
     await spendBudget(scene);
     const db = `Secret/${stack.namespace}/db`;
     expect(conditionOf(stack, "RestartsSlowed")).toMatch(
-      new RegExp(`^${db} restarted its pods 3 times since .*Z: restarts go on, more slowly$`),
+      new RegExp(`^${db} restarted its pods 3 times since .*Z: further restarts are rate-limited$`),
     );
     for (const content of ["4", "5", "6"]) {
       // oxlint-disable-next-line no-await-in-loop -- one round after the other
@@ -80,7 +80,7 @@ describeReal("a Secret that never stops changing", () => {
     }
     expect(await countRollouts(stack, WEB)).toBe(4);
     expect(conditionOf(stack, "RestartDue")).toMatch(
-      new RegExp(`^its pods restart again at .*Z, more slowly: ${db} changed$`),
+      new RegExp(`^its pods restart again at .*Z \\(rate-limited\\): ${db} changed$`),
     );
     expect(stack.stack.status.inSync).toBe(false);
     clock.move(MINUTE_MS);
@@ -148,7 +148,7 @@ describeReal("a Secret that never stops changing", () => {
       return textAt(live, "data", "a") === "two";
     });
     expect(await countRollouts(stack, WEB)).toBe(4);
-    expect(conditionOf(stack, "RestartDue")).toContain("more slowly");
+    expect(conditionOf(stack, "RestartDue")).toContain("rate-limited");
   });
 
   test("S10: another Secret of the workload restarts it at once, and takes the last content along", async () => {

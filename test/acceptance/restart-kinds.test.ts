@@ -105,10 +105,10 @@ describeReal("kinds that are not Kubernetes' own, or have no pods that are repla
     const written = (await writesSince(stack, mark)).map(({ resource }) => resource);
     expect(new Set(written)).toEqual(new Set(["deployments"]));
     expect(await consumersOf(stack)).toEqual([
-      "CronJob/cronjob next-run: its next run reads what is there then",
+      "CronJob/cronjob next-run: its next run reads the current content",
       "Deployment/web restart: it has the label lockstep.dev/watched-by: lockstep",
-      "Elasticsearch/main none: its operator restarts what it runs by itself",
-      "Job/job none: a Job cannot be changed: it reads what is there when it begins",
+      "Elasticsearch/main none: its operator handles restarts",
+      "Job/job none: a Job is immutable and reads the content when it starts",
     ]);
   });
 });

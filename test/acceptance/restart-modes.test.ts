@@ -95,22 +95,22 @@ const ROWS: readonly Row[] = [
   {
     what: "the stack is observed",
     leave: async (stack) => reopen(stack, "mode: observe"),
-    says: "its mode is observe",
+    says: "in mode observe",
   },
   {
     what: "its kind is observed",
     leave: async (stack) => reopen(stack, "modes: [{ kind: Deployment.apps, mode: observe }]"),
-    says: "its mode is observe",
+    says: "in mode observe",
   },
   {
     what: "the object is observed",
     leave: async (stack) => annotate(stack, "observe"),
-    says: "its mode is observe",
+    says: "in mode observe",
   },
   {
     what: "the object is create-only",
     leave: async (stack) => annotate(stack, "create-only"),
-    says: "its mode is create-only",
+    says: "in mode create-only",
   },
   {
     what: "a person's label skips it",
@@ -121,7 +121,7 @@ const ROWS: readonly Row[] = [
       );
       return stack;
     },
-    says: "it is skipped",
+    says: "while it is skipped",
   },
   {
     what: "the stack is suspended",
@@ -130,7 +130,7 @@ const ROWS: readonly Row[] = [
       await passUntil(stack, "it is suspended", ({ suspended }) => suspended !== undefined);
       return stack;
     },
-    says: "the stack is suspended",
+    says: "while the stack is suspended",
   },
 ];
 
@@ -138,7 +138,7 @@ describeReal("a Secret that changes where nothing is written", () => {
   test.each(ROWS)("S8/F13: $what: nothing restarts, and it is told", async ({ leave, says }) => {
     const stack = await leave(await openInSync([WEB], [DB]));
     const { planned, told, writes } = await changeWatched(stack);
-    const expected = `its pods are not restarted, ${says}: Secret/shop/db changed`;
+    const expected = `its pods are not restarted ${says}: Secret/shop/db changed`;
     expect([told, planned, writes]).toEqual([expected, expected, []]);
     expect(await countRollouts(stack, WEB)).toBe(1);
   });
@@ -150,7 +150,7 @@ describeReal("a Secret that changes where nothing is written", () => {
     await stack.commit(manifestFiles(WEB));
     await passes(stack, 2);
     const { planned, told, writes } = await changeWatched(stack);
-    const expected = "its pods are not restarted, its mode is observe: Secret/shop/db changed";
+    const expected = "its pods are not restarted in mode observe: Secret/shop/db changed";
     expect([told, planned, writes]).toEqual([expected, expected, []]);
     const text = renderStatus(
       { stacks: [stack.stack.status] },

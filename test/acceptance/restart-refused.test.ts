@@ -59,7 +59,7 @@ describeReal("a restart that the server refuses", () => {
       conditions: [
         {
           type: "RestartDue",
-          message: `its pods restart once it may be written: Secret/${stack.namespace}/db changed`,
+          message: `its pods restart as soon as it can be updated: Secret/${stack.namespace}/db changed`,
         },
       ],
     });

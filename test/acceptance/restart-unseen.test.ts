@@ -54,7 +54,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
       // oxlint-disable-next-line no-await-in-loop -- one pass after the other
       await stack.pass();
       expect(blockersOf(stack, id)).toEqual([
-        "Secret/db Unreadable wants its content, to restart with it has you may not get it",
+        "Secret/db Unreadable wants readable content for the restart has you may not get it",
       ]);
     }
     expect(await countRollouts(stack, WEB)).toBe(1);
@@ -73,7 +73,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
     await passes(stack, 5);
     expect(rights.asked).toBe(asked);
     expect(stack.stack.status.lints?.map(({ what }) => what)).toEqual([
-      `changes of Secret/${stack.namespace}/late restart nothing: you may not get it; let the agent read them, or set secrets.watch: off`,
+      `changes to Secret/${stack.namespace}/late do not restart pods: you may not get it; grant the agent read access, or set secrets.watch: off`,
     ]);
   });
 
@@ -105,7 +105,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
     const web = reader("web", ...names);
     const stack = await openInSync([web], [secret("db-199", { a: "one" })]);
     expect(stack.stack.status.lints?.map(({ what }) => what)).toEqual([
-      `${idIn(stack.namespace, web)} uses more Secrets and ConfigMaps than are watched for one workload: changes of the last 50 that it names restart nothing`,
+      `${idIn(stack.namespace, web)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last 50 that it references do not restart pods`,
     ]);
     await setData(stack, "db-199", { a: "two" });
     await passUntilRolled(stack, [web], 2);

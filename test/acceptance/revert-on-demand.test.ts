@@ -150,8 +150,8 @@ describeReal("A revert on demand", () => {
     );
     expect(words).toEqual([
       [
-        'annotation lockstep.dev/revert is "ana", which owns nothing of it; expected "all" or who owns something of the object: anna, kubectl-annotate',
-        'annotation lockstep.dev/mode is "off" on the live object; it counts in Git only',
+        'annotation lockstep.dev/revert is "ana", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, kubectl-annotate',
+        'annotation lockstep.dev/mode is "off" on the live object, where it has no effect; set it in Git',
       ].join("; "),
     ]);
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);

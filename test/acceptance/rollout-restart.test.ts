@@ -70,7 +70,7 @@ describeReal("kubectl rollout restart", () => {
       ]),
     ).toEqual([[PATH, "kubectl-rollout", "reverted", true]]);
     const { markdown } = await readLedger(stack);
-    expect(markdown).toContain("reverted, which rolled its pods, `added`");
+    expect(markdown).toContain("reverted, which restarted its pods, `added`");
     const quiet = await auditMark();
     await untilSeen(stack, target);
     await passes(stack, 3);

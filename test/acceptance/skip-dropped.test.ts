@@ -30,7 +30,7 @@ describeReal("Skip, and what Git or others want of it", () => {
     const { orphans, inSync } = await stack.sync();
     await passes(stack, 2);
     expect(orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
-      `keep: it is skipped, nothing of it is written (label ${SKIP}, set by kubectl-label)`,
+      `keep: it is skipped, no changes are applied (label ${SKIP}, set by kubectl-label)`,
     ]);
     expect(inSync).toBe(true);
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
@@ -75,7 +75,7 @@ describeReal("Skip, and what Git or others want of it", () => {
       "Deployment/db TargetNotApplied wants 2.0.0 has its own change is not applied yet",
     ]);
     expect(stack.object(web)?.blockers[0]?.note).toBe(
-      `nothing of it is written (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied (label ${SKIP}, set by kubectl-label)`,
     );
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
   });

@@ -56,15 +56,15 @@ describeReal("Skip", () => {
       skip: { label: SKIP, by: "kubectl-label", until: "" },
     });
     expect(notesOf(stack, "Skipped")).toEqual([
-      `nothing of it is written (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied (label ${SKIP}, set by kubectl-label)`,
     ]);
-    expect(notesOf(stack, "Drifted")).toContain("Git wants something else; it is skipped");
+    expect(notesOf(stack, "Drifted")).toContain("it differs from Git; it is skipped");
     // The label and the annotation are no drift.
     expect(status.drift.map(({ path, action }) => `${path} ${action}`)).toEqual([
       "/data/colour skipped",
     ]);
     expect(renderStatus({ stacks: [status] }, { nowMs: Date.now(), palette: PLAIN })).toContain(
-      `nothing of it is written (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied (label ${SKIP}, set by kubectl-label)`,
     );
   });
 
@@ -89,7 +89,7 @@ describeReal("Skip", () => {
       return all.find((each: JsonObject) => textAt(each, "reason") === "Skipped");
     });
     expect(textAt(events, "message")).toBe(
-      `nothing of it is written until ${until} (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied until ${until} (label ${SKIP}, set by kubectl-label)`,
     );
   });
 
@@ -125,7 +125,7 @@ describeReal("Skip", () => {
     expect(labelOf(live, SKIP)).toBe("true");
     await stack.until("it says so", () => notesOf(stack, "SkipIgnored").length > 0);
     expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `its skip ended at ${until}; label ${SKIP} may go`,
+      `its skip expired at ${until}; remove label ${SKIP}`,
     ]);
   });
 
@@ -138,7 +138,7 @@ describeReal("Skip", () => {
     await passes(stack, 2);
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
     expect(notesOf(stack, "Skipped").join()).toContain(
-      `annotation ${UNTIL} is "tomorrow", no RFC 3339 time`,
+      `annotation ${UNTIL} is "tomorrow", which is not an RFC 3339 time`,
     );
   });
 
@@ -149,7 +149,7 @@ describeReal("Skip", () => {
     await passUntil(stack, "it is reverted", ({ inSync }) => inSync);
     expect(await colourOf(stack)).toBe("blue");
     expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `label ${SKIP} is "${value}", only "true" skips`,
+      `label ${SKIP} is "${value}"; set it to "true" to skip the object`,
     ]);
     expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe(value);
   });
@@ -161,7 +161,7 @@ describeReal("Skip", () => {
     await passUntil(stack, "it is reverted", ({ inSync }) => inSync);
     expect(await colourOf(stack)).toBe("blue");
     expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `label ${SKIP} is set, but the configuration denies it (allowSkip: false)`,
+      `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`,
     ]);
     expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe("true");
   });

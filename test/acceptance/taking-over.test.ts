@@ -128,7 +128,7 @@ describeReal("Taking over", () => {
     const stack = await openTestStack({ namespace, config: ["mode: observe"] });
     await stack.commit(manifestFiles(SKY));
     const told =
-      "Flux (Kustomization flux-system/apps) manages it; suspend that first, else both write it: flux suspend kustomization apps -n flux-system";
+      "Flux (Kustomization flux-system/apps) manages it; suspend that tool first, or the two will overwrite each other: flux suspend kustomization apps -n flux-system";
     expect((await stack.sync()).objects.map(agentIn)).toEqual([told]);
 
     const enforced = await openTestStack({ like: stack, config: [] });

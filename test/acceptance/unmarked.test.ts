@@ -30,7 +30,7 @@ describeReal("A webhook that takes our labels off", () => {
       await passes(stack, 4);
       const conditions = stack.object(idIn(stack.namespace, SKY))?.conditions ?? [];
       expect(conditions.map(({ type, message }) => `${type}: ${message}`)).toEqual([
-        "Unmarked: its labels of Lockstep are taken off in the request that sets them, as an admission webhook does it: when Git drops it, it stays",
+        "Unmarked: its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook",
       ]);
       expect(await writesSince(stack, mark)).toEqual([]);
 

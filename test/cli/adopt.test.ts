@@ -91,7 +91,7 @@ describeReal("lockstep adopt", () => {
     ]);
     expect(await written()).toBe(TEXT.replace("blue", "red"));
     const elsewhere = await run("adopt", `ConfigMap/sky`);
-    expect([elsewhere.code, elsewhere.stdout.includes("its file is not there")]).toEqual([1, true]);
+    expect([elsewhere.code, elsewhere.stdout.includes("its file is missing")]).toEqual([1, true]);
     const wrong = await run("adopt", "sky");
     expect([wrong.code, wrong.stderr.includes("adopt sky: invalid object ID")]).toEqual([2, true]);
   });

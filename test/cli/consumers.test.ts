@@ -52,7 +52,7 @@ spec:
 `;
 
 const TEXT = `example: 3 workloads use Secret/shop/login
-  CronJob.batch/shop/nightly picks up changes on its next run: its next run reads what is there then
+  CronJob.batch/shop/nightly picks up changes on its next run: its next run reads the current content
       envFrom of container main
   Deployment.apps/shop/calm does not restart: lockstep.dev/restart is off
       envFrom of container main
@@ -143,7 +143,7 @@ describe("`consumers`, and what the other commands tell of restarts", () => {
     expect(plan.code).toBe(1);
     expect(plan.stdout).toContain("would change Secret/shop/login\n");
     expect(plan.stdout).toMatch(
-      /would restart Deployment\/shop\/user .*\n {6}RestartDue.*: its pods restart after this: Secret\/shop\/login changed\n/,
+      /would restart Deployment\/shop\/user .*\n {6}RestartDue.*: its pods restart after this change is applied: Secret\/shop\/login changed\n/,
     );
     expect(plan.stdout).toContain("1 to change, 1 to restart");
     const json = await lockstep(["plan", "--output", "json"], { folder });

@@ -67,7 +67,7 @@ const REFUSED: readonly Refused[] = [
     change: async (place) => kubeconfigIn(place, { token: WRONG_TOKEN }),
     code: "unauthorized",
     says: /the API server rejected the credentials/,
-    advice: /renew the credentials, or name others/,
+    advice: /renew the credentials, or configure different ones/,
   },
   {
     what: "no kubeconfig",
@@ -141,7 +141,7 @@ describeReal("A world that says no", () => {
     const { code, stdout, stderr } = await lockstep(["sync"], { folder: place.folder });
     expect(code).toBe(3);
     expect(stdout).toMatch(/the work folder .*a-file\/work.*: a part of its path is a file/);
-    expect(stdout).toContain("set agent.workDir to a folder that this process may write to");
+    expect(stdout).toContain("set agent.workDir to a writable directory");
     expect(stderr).not.toContain("internal error");
     await place.configure();
   });

@@ -96,7 +96,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
       [idIn(place.namespace, WEB), "released"],
     ]);
     expect(textAt(objects[0], "message")).toMatch(
-      /^ConfigMap\/\S+\/sky: .*cannot patch resource "configmaps".*; grant that, or repeat this as somebody who may$/,
+      /^ConfigMap\/\S+\/sky: .*cannot patch resource "configmaps".*; grant the permission, or retry as a user who has it$/,
     );
     expect(await entries(SKY)).toContain("lockstep Apply");
     expect(await admin().find(parentOf(place))).toBeDefined();
@@ -111,7 +111,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     const released = await run("release", "shop");
     expect(released.code).toBe(3);
     expect(released.stdout).toMatch(
-      /refused ConfigMap: .*cannot list resource "configmaps".*; grant that, or repeat this as somebody who may/,
+      /refused ConfigMap: .*cannot list resource "configmaps".*; grant the permission, or retry as a user who has it/,
     );
     expect(await entries(SKY)).toContain("lockstep Apply");
     expect(await entries(WEB)).not.toContain("lockstep Apply");

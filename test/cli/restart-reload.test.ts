@@ -162,7 +162,7 @@ describeReal("a configuration of restarts that changes while some are due", () =
     await untilInSync();
     await change("two");
     await eventually("one waits for the other", async () =>
-      (await status()).includes("at most 1 restart at the same time"),
+      (await status()).includes("at most 1 restarting at a time"),
     );
     expect(new Set([await templateOf("a"), await templateOf("b")])).toEqual(new Set(["1", "2"]));
     await configure({ window: "0s", rollAtOnce: 2 });

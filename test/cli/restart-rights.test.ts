@@ -96,10 +96,10 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     const lints = (await stacksOf()).flatMap((stack) => listAt(stack, "lints"));
     expect(lints.map((each) => textAt(each, "what") ?? "")).toEqual([
       expect.stringMatching(
-        /^changes of Secrets and ConfigMaps restart nothing: .*cannot list resource "secrets".*; let the agent read them, or set secrets\.watch: off$/,
+        /^changes to Secrets and ConfigMaps do not restart pods: .*cannot list resource "secrets".*; grant the agent read access, or set secrets\.watch: off$/,
       ),
       expect.stringMatching(
-        /^changes of Secrets in namespace \S+ restart nothing: .*cannot list resource "secrets".*; let the agent read them, or set secrets\.watch: off$/,
+        /^changes to Secrets in namespace \S+ do not restart pods: .*cannot list resource "secrets".*; grant the agent read access, or set secrets\.watch: off$/,
       ),
     ]);
     const mark = await auditMark();
@@ -125,7 +125,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     expect(asked.filter((each) => each !== "list secrets")).toEqual([]);
     expect(after.length).toBeLessThan(12);
     expect(await templateOf(WEB)).toBe("1");
-    const said = agent.said().split("restart nothing").length - 1;
+    const said = agent.said().split("do not restart pods").length - 1;
     expect(said).toBeLessThanOrEqual(2);
     agent.signal("SIGTERM");
     await agent.ended;
@@ -143,7 +143,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     expect([await templateOf(map), await templateOf(WEB)]).toEqual(["2", "1"]);
     const [lint, ...more] = (await stacksOf()).flatMap((stack) => listAt(stack, "lints"));
     expect([textAt(lint, "what"), more]).toEqual([
-      expect.stringMatching(/^changes of Secrets in namespace \S+ restart nothing: /),
+      expect.stringMatching(/^changes to Secrets in namespace \S+ do not restart pods: /),
       [],
     ]);
     const answer = await run("consumers", idIn(place.namespace, secret("db", {})));

@@ -71,7 +71,7 @@ describe("`validate` of a folder without a configuration", () => {
     expect({ code, stdout }).toEqual({ code: 0, stdout: "5 objects in 1 stack, no errors\n" });
     expect(stderr.split("\n").filter((line) => line.includes("replicas"))).toEqual([
       expect.stringContaining(
-        "web.yaml:3:1: spec.replicas of Deployment.apps/default/web counts only when the object is created: HorizontalPodAutoscaler.autoscaling/default/web sets it; leave it out",
+        "web.yaml:3:1: spec.replicas of Deployment.apps/default/web is applied only when the object is created: HorizontalPodAutoscaler.autoscaling/default/web sets it; remove it from the manifest",
       ),
     ]);
   });
@@ -90,7 +90,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
     for (const text of [
       'case.yaml:2:1: unknown key "Kind" in a Kubernetes object; did you mean "kind"?',
       "twin.yaml:1:1: ConfigMap/default/a is already written at a.yaml:1:1",
-      "ConfigMap/default/l waits for itself",
+      "ConfigMap/default/l is in a dependency cycle",
       "1 file skipped: values.yaml (no Kubernetes objects)",
     ]) {
       expect(stderr).toContain(text);

@@ -125,22 +125,22 @@ describe("`drift` and `blame`", () => {
 
 const DRIFT = `example: 4 differences from <commit>, 4 unresolved
   drift: ConfigMap/shop/settings: somebody removed data.banner (Git says "Summer sale")
-      unknown: who takes a field away leaves no entry
-      the next sync takes it back
+      unknown: managedFields does not record who removes a field
+      the next sync reverts it
   drift: Secret/shop/login: kubectl-patch added data.pin: "(secret)", at least <age> ago
-      recorded: its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged
-      the next sync takes it back
+      recorded: managedFields records this manager as the last to change the value; manager names can be forged
+      the next sync reverts it
   drift: Deployment.apps/shop/web: kubectl-annotate added metadata.annotations.owner: "anna", at least <age> ago
-      recorded: its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged
-      the next sync takes it back
+      recorded: managedFields records this manager as the last to change the value; manager names can be forged
+      the next sync reverts it
   drift: Deployment.apps/shop/web: kubectl changed spec.replicas from 3 to 5
-      recorded: its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged
-      the next sync takes it back
+      recorded: managedFields records this manager as the last to change the value; manager names can be forged
+      the next sync reverts it
 `;
 
 const BLAME = [
   /^Deployment\.apps\/shop\/web in stack example, applied at <commit>\n/,
-  /^ {2}lockstep Apply +<age> +metadata\.labels\[lockstep\.dev\/stack\] = "example" {2}\(Lockstep's own mark\)$/m,
+  /^ {2}lockstep Apply +<age> +metadata\.labels\[lockstep\.dev\/stack\] = "example" {2}\(Lockstep metadata\)$/m,
   /^ {2}kubectl-annotate Update +<age> +metadata\.annotations\.owner = "anna" {2}\(foreign: Git does not set it\)$/m,
   /^ {2}kubectl Update scale +spec\.replicas = 5 {2}\(foreign: Git sets it; Git says 3\)$/m,
   /^ {2}lockstep Apply +<age> +spec\.template\.spec\.containers\[name=web\]\.image = "registry\.example\/shop-web:1\.4\.0"$/m,

@@ -97,7 +97,7 @@ function plannedIn(status: StackStatus): readonly string[] {
 /** What waits for something that is nowhere, by whatever way: the plan says so, and no sync helps. */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
   const kept = orphans.filter(({ reason }) =>
-    /(?:Git says that it|it stays and) depends on it/.test(reason),
+    /which (?:depends on it in Git|is kept and depends on it)/.test(reason),
   );
   const stuck = new Set(kept.map(({ id }) => id));
   for (let size = -1; size < stuck.size; ) {
@@ -109,7 +109,7 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
       if (isStuck) stuck.add(id);
     }
     for (const { id, reason } of orphans) {
-      if ([...stuck].some((each) => reason.includes(`waits for ${each}:`))) stuck.add(id);
+      if ([...stuck].some((each) => reason.includes(`waits for ${each},`))) stuck.add(id);
     }
   }
   return stuck;

@@ -86,7 +86,7 @@ export function told(look: WrittenLook, answers: Answers = {}): ReadonlyMap<stri
       conditions.flatMap(({ message, type }) => (type === "Deadlock" ? [{ ref, message }] : [])),
     ),
     ...orphans
-      .filter(({ reason }) => reason.includes("no order of writes"))
+      .filter(({ reason }) => reason.includes("these objects block each other"))
       .map(({ reason, ref }) => ({ ref, message: reason.replace(/^.*?; /, "") })),
   ];
   return new Map(found.map(({ ref, message }) => [short(objectKey(ref.id)), short(message)]));

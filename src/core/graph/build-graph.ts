@@ -97,8 +97,9 @@ function problemsOf(knot: Knot, set: ObjectSet): readonly ObjectProblem[] {
 function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
   return {
     where,
-    what: `${key} waits for itself: ${cycle.text}`,
-    expected: "one of these references removed, or switched off by lockstep.dev/after: <id>@none",
+    what: `${key} is in a dependency cycle: ${cycle.text}`,
+    expected:
+      "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none",
   };
 }
 

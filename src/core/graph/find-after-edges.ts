@@ -65,7 +65,7 @@ function findMistypedKind(
   const meant = suggestKey(kindKey(target), kinds);
   if (meant === undefined) return [];
   const named = objectKey({ ...target, ...parseKind(meant) });
-  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} names ${objectKey(target)}, which Git does not have; did you mean ${named}?`;
+  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${named}?`;
   return [{ where, what }];
 }
 
@@ -84,5 +84,5 @@ function findMissingGroup(target: ObjectId, set: ObjectSet): readonly Annotation
     .map((kind) => objectKey({ ...target, group: kind.slice(target.kind.length + 1) }))
     .find((key) => set.byKey.has(key));
   if (meant === undefined) return [];
-  return [{ what: `names ${objectKey(target)}, which has no group`, expected: meant }];
+  return [{ what: `refers to ${objectKey(target)} without its API group`, expected: meant }];
 }

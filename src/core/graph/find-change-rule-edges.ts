@@ -126,7 +126,7 @@ function isOther(member: Note, { object }: Note): boolean {
 }
 
 const TOO_MANY: AnnotationFault = {
-  what: `makes more than ${EDGES_MAX} edges in this stack`,
+  what: `creates more than ${EDGES_MAX} dependencies in this stack`,
   expected: "smaller groups, or lockstep.dev/after on the objects that must wait",
 };
 
@@ -135,6 +135,6 @@ function problemOf({ object, key }: Note, fault: AnnotationFault): ObjectProblem
 }
 
 function idleRule({ object, key }: Note, group: string): Lint {
-  const what = `${objectKey(object.id)}: ${key} names the group ${group}, in which no other object is`;
+  const what = `${objectKey(object.id)}: ${key} refers to the group ${group}, which contains no other object`;
   return { where: object.where, what };
 }

@@ -22,9 +22,12 @@ export function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
   for (const item of text.split(",").map((part) => part.trim())) {
     const target = parseTarget(item);
     if (target === undefined) {
-      faults.push({ what: `has the item "${item}", which is no reference`, expected: GRAMMAR });
+      faults.push({
+        what: `has the item "${item}", which is not a valid reference`,
+        expected: GRAMMAR,
+      });
     } else if (targets.has(objectKey(target))) {
-      faults.push({ what: `names ${objectKey(target)} twice`, expected: GRAMMAR });
+      faults.push({ what: `lists ${objectKey(target)} twice`, expected: GRAMMAR });
     } else targets.set(objectKey(target), target);
   }
   const namesItself = targets.delete(objectKey(object.id));

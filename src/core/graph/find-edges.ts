@@ -50,6 +50,6 @@ function findIdleNones(
     .filter((ends) => !there.has(pairOf(ends)))
     .map(({ dependent, target }) => ({
       where: set.byKey.get(objectKey(dependent))?.where ?? objectKey(dependent),
-      what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} switches off an edge to ${objectKey(target)} that is not there`,
+      what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} disables a dependency on ${objectKey(target)}, but there is no such dependency`,
     }));
 }

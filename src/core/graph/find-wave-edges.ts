@@ -65,7 +65,7 @@ function readWave(object: GraphObject): {
   const { text, problems } = readAnnotation(object, KEY);
   if (text === undefined) return { wave: undefined, problems };
   if (/^[+-]?\d{1,9}$/.test(text)) return { wave: Number(text), problems };
-  const fault = { what: `has the value "${text}"`, expected: "a whole number of at most 9 digits" };
+  const fault = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
   return { wave: undefined, problems: [annotationProblem(object, KEY, fault)] };
 }
 
@@ -123,7 +123,7 @@ function edgesBetween(groups: readonly (readonly GraphObject[])[]): readonly Edg
 
 function tooManyEdges(object: GraphObject): ObjectProblem {
   const fault = {
-    what: `makes more than ${EDGES_MAX} edges in this stack`,
+    what: `creates more than ${EDGES_MAX} dependencies in this stack`,
     expected: "smaller waves, or lockstep.dev/after on the objects that must wait",
   };
   return { object, problem: annotationProblem(object, KEY, fault) };

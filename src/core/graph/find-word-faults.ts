@@ -7,7 +7,7 @@ import type { ObjectSet } from "./object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./read-annotation.ts";
 
 /** YAML reads some words as yes or no. */
-const UNQUOTED = '; YAML takes off without quotes for "no"';
+const UNQUOTED = '; quote "off", because YAML reads it as false otherwise';
 
 /** What the annotations of ours say that say one of a few words. */
 const WORDS: readonly { readonly key: string; readonly words: readonly string[] }[] = [
@@ -61,7 +61,7 @@ function findNameFault(text: string | undefined): AnnotationFault | undefined {
 }
 
 function saidText(text: string | undefined): string {
-  return text === undefined ? "is not text" : `is "${shortText(text)}"`;
+  return text === undefined ? "is not a string" : `is "${shortText(text)}"`;
 }
 
 function meantText(text: string | undefined, words: readonly string[]): string {

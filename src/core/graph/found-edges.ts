@@ -17,6 +17,6 @@ export interface AnnotatedEdges extends FoundEdges {
 
 /** An annotation by which an object comes after itself. */
 export function selfLint({ id, where }: GraphObject, key: string): Lint {
-  const what = `${objectKey(id)}: ${key} names the object itself, which has no effect`;
+  const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;
   return { where, what };
 }

@@ -23,7 +23,7 @@ export interface WrittenAfter {
 const GATES: readonly string[] = ["exists", "ready", "rolled-out", "lockstep", "none"];
 
 const GRAMMAR =
-  "Kind[.group]/[namespace/]name, then nothing, @exists, @ready, @rolled-out, @lockstep, @none or @<semver range>; items are separated by commas";
+  "Kind[.group]/[namespace/]name, optionally followed by @exists, @ready, @rolled-out, @lockstep, @none or @<semver range>; items are separated by commas";
 
 /**
  * Reads the annotation `lockstep.dev/after`: `Deployment.apps/shop/db, StatefulSet.apps/mq@>=3.13 <5`.
@@ -48,7 +48,7 @@ export function parseAfter(written: WrittenAfter): {
     const earlier = items.get(key);
     if (earlier === undefined) items.set(key, item);
     else if (!isSameGate(earlier, item)) {
-      faults.push({ what: `names ${key} with two gates`, expected: "one gate for each target" });
+      faults.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
     }
   }
   return { items: [...items.values()], faults };
@@ -61,7 +61,10 @@ function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationF
   const id = parseObjectId(named);
   if (id === undefined || !isWellNamed(id)) {
     const meant = meantText(written.suggestId?.(named.trim()));
-    return { what: `has the item "${text}", which begins with no id${meant}`, expected: GRAMMAR };
+    return {
+      what: `has the item "${text}", which does not start with an object ID${meant}`,
+      expected: GRAMMAR,
+    };
   }
   const gate = at < 0 ? ({ kind: "rolled-out" } as const) : parseSuffix(text.slice(at + 1));
   if (gate === undefined) {
@@ -101,14 +104,14 @@ function inNamespace(id: ObjectId, { object, scopeOf }: WrittenAfter): ObjectId 
   if (id.namespace !== "") {
     if (scope !== "cluster") return id;
     return {
-      what: `gives ${kindKey(id)}/${id.name} the namespace ${id.namespace}, but the kind has none`,
+      what: `gives ${kindKey(id)}/${id.name} the namespace ${id.namespace}, but the kind is cluster-scoped`,
       expected: `${kindKey(id)}/${id.name}`,
     };
   }
   if (scope === "cluster") return id;
   if (scope === "namespaced" && object.namespace === "") {
     return {
-      what: `names no namespace for ${kindKey(id)}/${id.name}, and the object itself has none`,
+      what: `gives no namespace for ${kindKey(id)}/${id.name}, and the object itself has none`,
       expected: `${kindKey(id)}/<namespace>/${id.name}`,
     };
   }

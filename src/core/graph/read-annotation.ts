@@ -17,7 +17,7 @@ export function readAnnotation(
   const value = valueAt(object.body, "metadata", "annotations", key);
   if (value === undefined || value === null) return { text: undefined, problems: [] };
   if (typeof value === "string") return { text: value, problems: [] };
-  const fault = { what: "is not text", expected: "a string" };
+  const fault = { what: "is not a string", expected: "a string" };
   return { text: undefined, problems: [annotationProblem(object, key, fault)] };
 }
 

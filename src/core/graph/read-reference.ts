@@ -82,7 +82,9 @@ function findWrongTypes({ path, value }: FieldValue): readonly Fault[] {
   return FIELDS.flatMap((field) => {
     const inner = valueAt(value, field);
     const isFine = inner === undefined || inner === null || typeof inner === "string";
-    return isFine ? [] : [{ path: `${path}.${field}`, what: "is not text", expected: "a string" }];
+    return isFine
+      ? []
+      : [{ path: `${path}.${field}`, what: "is not a string", expected: "a string" }];
   });
 }
 
@@ -115,19 +117,19 @@ const CONTRADICTIONS: readonly Contradiction[] = [
   {
     field: "secretName",
     isBroken: ({ name, secretName }) => name !== "" && secretName !== "",
-    what: "stands beside name",
+    what: "is set together with name",
     expected: "either name (a target in this cluster) or secretName (one outside it)",
   },
   {
     field: "namespace",
     isBroken: ({ namespace, secretName }) => namespace !== "" && secretName !== "",
-    what: "stands beside secretName",
+    what: "is set together with secretName",
     expected: "secretName alone: the Secret is in the namespace of the object itself",
   },
   {
     field: "serviceName",
     isBroken: ({ serviceName, secretName }) => serviceName !== "" && secretName !== "",
-    what: "stands beside secretName",
+    what: "is set together with secretName",
     expected: "secretName alone: the Secret holds the address",
   },
   {

@@ -59,18 +59,18 @@ export function renderOffer(offer: OfferToRender): RenderedOffer {
   return { title, body, message: `${title}\n\n${lines.join("\n")}\n\n${trailer}\n` };
 }
 
-/** What can be answered stands above the tables: these may be long. */
+/** Reviewers see the changes first, then how to respond to them. */
 function renderBody(offer: OfferToRender, rows: number): string {
   const { adoption, report } = offer;
   const left = adoption.refused.length;
   return `${[
     introOf(offer),
+    ...markdownSection("Changes", limited(editedTable(offer), rows)),
     ...laterOf(offer),
-    answersOf(offer),
-    `The values come from the cluster, so read them as you would a stranger's patch: never merge automatically, and let CI treat the branch as untrusted. The whole report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
-    ...markdownSection("The edit", limited(editedTable(offer), rows)),
+    ...markdownSection("What to do", [answersOf(offer)]),
+    `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
-      `Not in the edit: ${countText(left, "more difference")}`,
+      `Not included: ${countText(left, "more difference")}`,
       limited(refusedTable(adoption), rows),
     ),
   ].join("\n\n")}\n`;
@@ -88,28 +88,28 @@ function introOf(offer: OfferToRender): string {
   const open = count - reverted;
   const what = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
   if (reverted === 0) return `${what}, and still ${open === 1 ? "differs" : "differ"} from Git.`;
-  if (open === 0) return `${what}, and ${it} ${was} taken back.`;
-  return `${what}: ${reverted} taken back, ${open} still there.`;
+  if (open === 0) return `${what}, and ${it} ${was} reverted.`;
+  return `${what}: ${reverted} reverted, ${open} still in the cluster.`;
 }
 
 function laterOf({ later }: OfferToRender): readonly string[] {
   if (later === 0) return [];
-  const [is, them] = later === 1 ? ["is", "it waits"] : ["are", "they wait"];
+  const [is, them] = later === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
   return [
-    `${countText(later, "more difference")} ${is} older than these, or in files that were not looked at: ${them} until some of these are answered.`,
+    `${countText(later, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
   ];
 }
 
 function answersOf(offer: OfferToRender): string {
   const reverted = countReverted(offer);
-  const applied = reverted === 0 ? "" : " Lockstep then applies what it took back.";
+  const applied = reverted === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
   const isOpen = reverted < offer.adoption.edited.length;
-  const left = isOpen ? " What is still there goes on to differ." : "";
+  const left = isOpen ? " Values that were not reverted remain as drift." : "";
   return [
-    `- **Merge** to have the cluster's values in Git.${applied}`,
-    `- **Close** to stay with Git. The same changes are not offered again.${left}`,
-    "- **Leave it open** to decide later. It is made anew when something changes, and closes by itself when nothing is left to offer.",
-    "- To take only a part, commit that part yourself: what a commit answers is offered no more.",
+    `- **Merge** to adopt the cluster's values into Git.${applied}`,
+    `- **Close** to keep the values in Git. The same changes are not proposed again.${left}`,
+    "- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.",
+    "- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.",
   ].join("\n");
 }
 
@@ -123,11 +123,11 @@ function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
     markdownRow([
       `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
       drift.manager === "" ? "unknown" : markdownCode(drift.manager),
-      offers.get(drift)?.state === "reverted" ? "taken back" : "still there",
+      offers.get(drift)?.state === "reverted" ? "taken back" : "not reverted",
       markdownCode(`${file}:${line}`),
     ]),
   );
-  return { columns: ["Difference: Git → cluster", "Who", "Now", "Edited"], rows };
+  return { columns: ["Difference: Git → cluster", "Changed by", "State", "File"], rows };
 }
 
 function placeText({ id, path }: OfferedDrift): string {
@@ -136,7 +136,7 @@ function placeText({ id, path }: OfferedDrift): string {
 
 function refusedTable({ refused }: Adoption<OfferedDrift>): MarkdownTable {
   const rows = refused.map((each) => markdownRow([placeText(each.drift), whyNot(each)]));
-  return { columns: ["Difference", "Why not"], rows };
+  return { columns: ["Difference", "Reason"], rows };
 }
 
 function whyNot({ reason, file, line }: UnadoptedDrift<OfferedDrift>): string {

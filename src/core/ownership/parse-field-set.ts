@@ -19,7 +19,7 @@ export function parseFieldSet(json: Json): ParsedFieldSet {
 }
 
 function parseLevel(json: Json, depthLeft: number): ParsedFieldSet {
-  if (!isJsonObject(json)) return { ok: false, what: "a field set is no object" };
+  if (!isJsonObject(json)) return { ok: false, what: "a field set is not an object" };
   if (depthLeft === 0) return { ok: false, what: `nested deeper than ${DEPTH_MAX}` };
   const members = Object.entries(json);
   // Most nodes are leaves.

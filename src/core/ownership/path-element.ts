@@ -32,7 +32,8 @@ export function parseElement(text: string): ReadElement {
 }
 
 function parseOther(text: string): ReadElement {
-  if (text.length < 2 || text[1] !== ":") return malformed(text, "has no colon in second place");
+  if (text.length < 2 || text[1] !== ":")
+    return malformed(text, "has no colon as its second character");
   const [prefix, rest] = [text.slice(0, 2), text.slice(2)];
   if (prefix === "k:") return parseKeys(text, rest);
   if (prefix === "v:") return parseSetValue(text, rest);
@@ -75,19 +76,20 @@ const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
 
 function parseKeys(text: string, rest: string): ReadElement {
   const keys = parseJsonText(rest)?.value;
-  if (!isJsonObject(keys)) return malformed(text, "holds no JSON object that we can keep");
+  if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
   return readAs({ kind: "key", keys: new Map(Object.entries(keys)) });
 }
 
 function parseSetValue(text: string, rest: string): ReadElement {
   const read = parseJsonText(rest);
-  if (read === undefined) return malformed(text, "holds no JSON value that we can keep");
+  if (read === undefined) return malformed(text, "does not contain a supported JSON value");
   return readAs({ kind: "value", value: read.value });
 }
 
 function parseIndex(text: string, rest: string): ReadElement {
   const index = Number(rest);
-  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index)) return malformed(text, "is no index");
+  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index))
+    return malformed(text, "is not a valid index");
   return readAs({ kind: "index", index });
 }
 

@@ -26,18 +26,18 @@ export function explainRequest(item: ObjectCase, decision: Decision): string | u
   const { request } = item;
   if (request?.scope === undefined) return undefined;
   const who = request.by === "" ? "somebody" : request.by;
-  const what = request.scope === "all" ? "everything" : `what ${request.scope.manager} changed`;
-  const asks = `${who} asks to revert ${what}`;
+  const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
+  const asks = `${who} requested a revert of ${what}`;
   return `${asks}: ${outcomeOf(item, decision)}`;
 }
 
 function outcomeOf(item: ObjectCase, decision: Decision): string {
-  if (decision.isSkipped) return "not while it is skipped";
-  if (decision.step !== undefined && !isBeside(decision.step)) return "it is reverted now";
-  if (decision.answer !== undefined) return "nothing differs";
+  if (decision.isSkipped) return "deferred while the object is skipped";
+  if (decision.step !== undefined && !isBeside(decision.step)) return "reverting now";
+  if (decision.answer !== undefined) return "there is no drift to revert";
   if (decision.blockers.length > 0) return "it waits for a gate";
   const isUnknown = isRevertAsked(item) && item.lastApplied.kind !== "known";
   return isUnknown
-    ? "it is not known what was last applied, so there is nothing to go back to"
-    : "it waits until that can be done";
+    ? "the last applied state is unknown, so there is nothing to revert to"
+    : "deferred until the object can be updated";
 }

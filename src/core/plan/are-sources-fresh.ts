@@ -35,7 +35,7 @@ export function findUnreadSources(
         gate: "exists",
         origin: `structure:${id.kind}`,
         reason: "Unreadable",
-        want: "its content, to restart with it",
+        want: "readable content for the restart",
         have: reason,
       },
     ];

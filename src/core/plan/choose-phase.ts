@@ -52,7 +52,7 @@ function still(phase: Phase): PhaseDecision {
 /** A failed Job opens no gate; another intent is the way on. */
 function endedPhase(ended: NonNullable<ObjectCase["ended"]>): PhaseDecision {
   if (ended === "complete") return still("Done");
-  const message = "it failed and is gone; it runs again when Git changes it";
+  const message = "it failed and was deleted; it runs again when its manifest changes in Git";
   return { ...still("Stalled"), cause: { pod: "", reason: "Failed", message } };
 }
 
@@ -101,7 +101,8 @@ function unknownHealth(seen: {
     const { progress } = seen;
     return { ...still("ApplyingChanges"), progress, lookAgainAtMs: graceEndsAtMs };
   }
-  const message = "nobody has ever written its status; gates on it stay shut";
+  const message =
+    "no controller has written its status, so its dependents stay held; check that its controller is running";
   return {
     ...still("Ready"),
     progress: seen.progress,

@@ -111,7 +111,7 @@ function findStop({ look }: World): string | undefined {
   const [unlisted] = look.unlisted;
   if (unlisted !== undefined) {
     const [kind, reason] = unlisted;
-    return `${kind} cannot be listed (${reason}), so nobody knows what depends on it`;
+    return `${kind} cannot be listed (${reason}), so the object's dependents are unknown`;
   }
   const [unparsed] = look.unparsed;
   return unparsed === undefined
@@ -140,7 +140,7 @@ function decideFree(orphan: Orphan, scene: PruneScene): OrphanPlan {
   return {
     ...plan,
     action: "prune",
-    reason: ["Git no longer has it", ...explainKnots(orphan, scene)].join("; "),
+    reason: ["removed from Git", ...explainKnots(orphan, scene)].join("; "),
     step: {
       ref,
       uid: uidOf(object),
@@ -154,8 +154,12 @@ function explainKnots({ key }: Orphan, scene: PruneScene): readonly string[] {
   const knot = scene.knots.get(key);
   const needing = findOrphanWaits(key, scene)?.waits ?? [];
   return [
-    ...(knot === undefined ? [] : [`it goes together with the others of ${knot.text}`]),
-    ...(needing.length === 0 ? [] : [`it goes before ${needing.join(", ")}, which wait for it`]),
+    ...(knot === undefined
+      ? []
+      : [`it is pruned with the rest of the dependency cycle ${knot.text}`]),
+    ...(needing.length === 0
+      ? []
+      : [`it is pruned before ${needing.join(", ")}, which wait for it`]),
   ];
 }
 
@@ -186,7 +190,7 @@ function findUnlistable(key: ObjectKey, scene: PruneScene): string | undefined {
   for (const each of membersOf(key, scene)) {
     const kind = kindOf(each, scene);
     const reason = scene.world.look.unlistable.get(kind);
-    if (reason !== undefined) return `${kind} may not be listed (${reason})`;
+    if (reason !== undefined) return `no permission to list ${kind} (${reason})`;
   }
   return undefined;
 }
@@ -216,7 +220,7 @@ function goingText(object: JsonObject): string {
   const finalizers = listAt(object, "metadata", "finalizers").map(String).join(", ");
   return finalizers === ""
     ? "it is being deleted"
-    : `it is being deleted and waits for: ${finalizers}`;
+    : `it is being deleted and waits for finalizers: ${finalizers}`;
 }
 
 /** A refused delete is not tried again before its time, nor are those that go together with it. */

@@ -43,7 +43,7 @@ function skipConditions(item: ObjectCase, rules: StackRules): readonly Condition
   const { skip, notes } = item.skipping;
   const inGit = rules.skipLabels
     .filter((key) => labelOf(item.manifest.body, key) !== undefined)
-    .map((key) => `label ${key} of Git is left out, it counts on the live object only`);
+    .map((key) => `label ${key} is ignored in Git; set it on the live object`);
   const words = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...inGit];
   if (words.length === 0) return [];
   const type = skip === undefined ? "SkipIgnored" : "Skipped";
@@ -57,7 +57,7 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectCase): read
   if (agent === undefined) return [];
   const verb = owner.kind === "ours" ? "still manages" : "manages";
   const how = agent.command === "" ? "" : `: ${agent.command}`;
-  const message = `${agent.name} ${verb} it; suspend that first, else both write it${how}`;
+  const message = `${agent.name} ${verb} it; suspend that tool first, or the two will overwrite each other${how}`;
   return [{ type: "OtherAgent", message }];
 }
 
@@ -70,7 +70,7 @@ function unmarkedConditions(item: ObjectCase, decision: Decision): readonly Cond
   const isPutBack = decision.step !== undefined || decision.drift.found.length > 0;
   if (isPutBack || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
-    "its labels of Lockstep are taken off in the request that sets them, as an admission webhook does it: when Git drops it, it stays";
+    "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
   return [{ type: "Unmarked", message }];
 }
 
@@ -90,14 +90,14 @@ function misreadConditions(item: ObjectCase): readonly Condition[] {
 /** Gates on it count the version of its spec: nobody should have to guess why they are open. */
 function emptyConditions(versions: VersionReading | undefined): readonly Condition[] {
   if (versions?.nothingRuns !== true) return [];
-  const message = "it is scaled to 0; the version of its live spec counts";
+  const message = "it is scaled to 0; gates use the version in its live spec";
   return [{ type: "NothingRuns", message }];
 }
 
 function overrideConditions(decision: Decision): readonly Condition[] {
   return decision.overrides.map(({ to, gate, detail }) => ({
     type: "VersionOverridden",
-    message: `${objectKey(to)} (${gate}) counts as allowed by unknownVersion: ${detail}`,
+    message: `${objectKey(to)} (${gate}) is allowed by unknownVersion: ${detail}`,
   }));
 }
 
@@ -107,14 +107,14 @@ function leftBehindConditions(item: ObjectCase): readonly Condition[] {
   const isSkipped = skipping.skip !== undefined;
   const isLeft = live !== undefined && (isSkipped || mode.mode === "create-only");
   if (!isLeft || carriesWanted(item) || restart.isAlone) return [];
-  const why = isSkipped ? "it is skipped" : "create-only leaves it as it is";
-  return [{ type: "Drifted", message: `Git wants something else; ${why}` }];
+  const why = isSkipped ? "it is skipped" : "mode create-only never updates it";
+  return [{ type: "Drifted", message: `it differs from Git; ${why}` }];
 }
 
 /** What keeps it out of sync although nothing of it is known to differ. Race after race lost says more (`describeFight`). */
 function unsettledConditions({ memory }: ObjectCase, { drift }: Decision): readonly Condition[] {
   if (memory.lostRaces >= LOST_RACES_MAX || !drift.isUnsettled) return [];
-  const message = "somebody wrote it while it was looked at; nobody knows yet whether it differs";
+  const message = "it was modified during the drift check; drift is unknown until the next pass";
   return [{ type: "Drifted", message }];
 }
 

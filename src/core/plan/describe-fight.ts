@@ -58,13 +58,11 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
     stopped: isStopped,
     state,
   });
-  return [others.length === 0 ? told : `${told}; and ${others.length} more places`];
+  return [others.length === 0 ? told : `${told}; and ${others.length} more fields`];
 }
 
 /** Nothing that is done helps, because somebody always writes between our look and our write. */
 function raceMessage({ lostRaces }: ObjectMemory): readonly string[] {
   if (lostRaces < LOST_RACES_MAX) return [];
-  return [
-    "somebody writes it faster than their changes can be taken back; it is tried again and again",
-  ];
+  return ["another client updates it faster than Lockstep can revert; retrying"];
 }

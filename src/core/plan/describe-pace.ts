@@ -40,6 +40,6 @@ function conditionOf([first, ...others]: readonly SlowedSource[]): PaceDescripti
   const { source, count, firstMs } = first;
   const who = source === "" ? "its Secrets and ConfigMaps" : source;
   const more = others.length === 0 ? "" : `; and ${countText(others.length, "other")}`;
-  const message = `${who} restarted its pods ${countText(count, "time")} since ${formatTime(firstMs)}: restarts go on, more slowly${more}`;
+  const message = `${who} restarted its pods ${countText(count, "time")} since ${formatTime(firstMs)}: further restarts are rate-limited${more}`;
   return [{ type: "RestartsSlowed", message }];
 }

@@ -19,7 +19,7 @@ export function describeRestart(
   return [{ type: "RestartDue", message }];
 }
 
-const LEFT_BY_SUSPENSION = "its pods are not restarted, the stack is suspended";
+const LEFT_BY_SUSPENSION = "its pods are not restarted while the stack is suspended";
 
 /** Sources that are named; the last one counts the others. */
 const NAMES_MAX = 3;
@@ -34,15 +34,15 @@ function explainTime(
   { mode, restart }: Pick<ObjectCase, "mode" | "restart">,
   decision: Decision,
 ): string {
-  if (mode.mode !== "enforce") return `its pods are not restarted, its mode is ${mode.mode}`;
-  if (decision.isSkipped) return "its pods are not restarted, it is skipped";
-  if (restart.changed.length === 0) return "its pods restart after this";
+  if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
+  if (decision.isSkipped) return "its pods are not restarted while it is skipped";
+  if (restart.changed.length === 0) return "its pods restart after this change is applied";
   if (restart.putOffUntilMs !== undefined) {
-    return `its pods restart again at ${formatTime(restart.putOffUntilMs)}, more slowly`;
+    return `its pods restart again at ${formatTime(restart.putOffUntilMs)} (rate-limited)`;
   }
-  if (restart.waitsForRollout) return "its pods restart once the rollout that goes on is done";
-  if (!restart.isDue) return "its pods restart once changes that come together are over";
+  if (restart.waitsForRollout) return "its pods restart after the current rollout";
+  if (!restart.isDue) return "its pods restart after a short wait for further changes";
   return decision.step === undefined
-    ? "its pods restart once it may be written"
+    ? "its pods restart as soon as it can be updated"
     : "its pods restart now";
 }

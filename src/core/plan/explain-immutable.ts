@@ -28,8 +28,8 @@ export function asOfCreate(refusal: WriteRefusal): WriteRefusal {
 function helpText(item: ObjectCase): string {
   const protection = findProtection(item);
   return protection === undefined
-    ? `a ${item.manifest.id.kind} cannot be changed there; with ${ALLOWED} in Git it is deleted and made anew`
-    : `it is never deleted to be made anew: ${protection}`;
+    ? `this ${item.manifest.id.kind} field is immutable; set ${ALLOWED} in Git to delete and recreate the object`
+    : `Lockstep will not recreate it: ${protection}`;
 }
 
 /** The server says of some kinds only that their spec cannot be changed: which field Git changed is said here. */
@@ -51,6 +51,6 @@ export function explainKept(
   refusal: WriteRefusal,
   { message, retry }: Extract<ProbeAnswer, { kind: "impossible" }>,
 ): WriteRefusal {
-  const kept = `it is not deleted to be made anew, because a new one is refused: ${message}`;
+  const kept = `it was not recreated, because the replacement would be rejected: ${message}`;
   return { ...refusal, retry, message: `${refusal.message}; ${kept}`, keepsOld: true };
 }

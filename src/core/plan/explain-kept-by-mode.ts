@@ -34,14 +34,14 @@ function keptByCommit({ key, ref, object }: Orphan, world: World): string | unde
   const manifest = world.look.earlier.get(manifestAtKey(key, commit));
   if (manifest === undefined) ask(world, { ask: "manifest-at", ref, commit });
   if (manifest === undefined || manifest === "unreachable") {
-    return `the repository does not say which mode it had at commit ${commit.slice(0, 10)}`;
+    return `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
   }
   if (manifest === "lost") return undefined;
   return keptBy(chooseMode(ref.id, modeIn(manifest.body), world.look.rules));
 }
 
-const ORIGINS = { object: " that Git gave it", kind: " of its kind", stack: "" } as const;
+const ORIGINS = { object: " (set by annotation)", kind: " (set for its kind)", stack: "" } as const;
 
 function keptBy({ mode, origin }: ChosenMode): string | undefined {
-  return mode === "enforce" ? undefined : `the mode ${mode}${ORIGINS[origin]} deletes nothing`;
+  return mode === "enforce" ? undefined : `mode ${mode}${ORIGINS[origin]} disables pruning`;
 }

@@ -10,11 +10,11 @@ export function explainLeft({
 }: Pick<ObjectCase, "live" | "mode" | "skipping">): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
   if (skipping.skip !== undefined) return explainSkip(skipping.skip);
-  if (mode.mode === "observe") return `its mode observe${originText(mode)} leaves it as it is`;
+  if (mode.mode === "observe") return `it is not updated in mode observe${originText(mode)}`;
   const isMade = mode.mode === "create-only" && live !== undefined;
-  return isMade ? `its mode create-only${originText(mode)} never changes it` : undefined;
+  return isMade ? `it is not updated in mode create-only${originText(mode)}` : undefined;
 }
 
 function originText({ origin }: ChosenMode): string {
-  return { object: " (by its annotation)", kind: " (of its kind)", stack: "" }[origin];
+  return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];
 }

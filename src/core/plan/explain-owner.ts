@@ -33,12 +33,12 @@ export function explainOwner(
   const rule = findAllowRule(entry, { ...place, isSetByGit: isChanged }, rules);
   if (rule !== undefined) return { standing: "allowed", why: `allowed: ${nameAllowRule(rule)}` };
   if (!place.isSetByGit && isLeft(place, rules)) {
-    return { standing: "left", why: "never touched where Git does not set it" };
+    return { standing: "left", why: "ignored unless Git sets it" };
   }
   if (standing === "legacy") {
     return {
       standing,
-      why: "from before Lockstep: what Git sets is taken over with the next write",
+      why: "predates Lockstep: the next apply takes over the fields that Git sets",
     };
   }
   return { standing: "foreign", why: explainForeign(place) };
@@ -49,12 +49,12 @@ function explainHolder(
   release: ReleasedPath,
   standing: Standing,
 ): Pick<OwnerBlame, "standing" | "why"> {
-  const end = standing === "own" ? "; given up with the next sync" : "";
+  const end = standing === "own" ? "; the next sync gives up ownership" : "";
   return { standing: "released", why: `${explainRelease(release)}${end}` };
 }
 
 function explainOwn({ path, isSetByGit }: OwnedPlace): string {
-  if (isSetByAgent(path)) return "Lockstep's own mark";
+  if (isSetByAgent(path)) return "Lockstep metadata";
   return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
 }
 
@@ -64,5 +64,5 @@ function isLeft({ id, path }: OwnedPlace, rules: StackRules): boolean {
 
 function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
   if (!isSetByGit) return "foreign: Git does not set it";
-  return hasOwn ? "foreign, with Git's own value" : "foreign: Git sets it";
+  return hasOwn ? "foreign, with the same value as Git" : "foreign: Git sets it";
 }

@@ -76,7 +76,7 @@ function findIdleRule(rule: Rule, known: readonly Known[]): readonly Lint[] {
   const concerned = known.filter(({ id }) => isFor(rule, id));
   const { where } = rule;
   if (concerned.length === 0) {
-    return [{ where, what: "has no effect: the stack has no object of its kinds and names" }];
+    return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
   }
   const wanted = rule.path.split("/").slice(1);
   const isMet = concerned.some(({ bodies }) => bodies.some((body) => hasPlace(body, wanted)));

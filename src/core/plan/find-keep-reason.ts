@@ -16,7 +16,7 @@ export function findKeepReason(
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
   const sibling = siblings.find(({ keys }) => keys?.has(objectKey(id)) === true);
-  if (sibling !== undefined) return `it moves to the stack ${sibling.name}`;
+  if (sibling !== undefined) return `it is moving to stack ${sibling.name}`;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const mark = findKeepingMark(object);
@@ -24,7 +24,7 @@ export function findKeepReason(
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
-    return `a ${id.kind} is only deleted when prune.protected names ${kind}`;
+    return `a ${id.kind} is only pruned when prune.protected lists ${kind}`;
   }
   return undefined;
 }

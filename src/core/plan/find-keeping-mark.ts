@@ -38,7 +38,9 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
  */
 export function findKeepingMark(object: JsonObject): string | undefined {
   const key = [...KEEPING].find(([each, keeps]) => keeps(annotationOf(object, each) ?? ""))?.[0];
-  return key === undefined ? findKeepingFault(object) : `its annotation ${key} says that it stays`;
+  return key === undefined
+    ? findKeepingFault(object)
+    : `annotation ${key} protects it from deletion`;
 }
 
 /** What is wrong with our own annotation that says so, and what is expected; `undefined`: nothing. */
@@ -46,7 +48,7 @@ export function findKeepingFault(object: JsonObject): string | undefined {
   const key = CONTROL_KEYS.prune;
   const value = annotationOf(object, key);
   if (value === undefined || KEEPING.get(key)?.(value) === true) return undefined;
-  return `annotation ${key} is "${shortText(value)}", expected "disabled" or none; while it stands the object is not deleted`;
+  return `annotation ${key} is "${shortText(value)}", expected "disabled" or none; the object is not deleted while the annotation is set`;
 }
 
 function hasOption(options: string, option: string): boolean {

@@ -10,4 +10,4 @@ export function findLeftFights({ objects, orphans }: Plan): ReadonlyMap<string, 
   ]);
 }
 
-const DROPPED: LeftPlaces = new Map([["", "Git no longer has it"]]);
+const DROPPED: LeftPlaces = new Map([["", "removed from Git"]]);

@@ -43,13 +43,15 @@ function findGitOnly(
     const value = annotationOf(live, key);
     const isOurs = ours.some((each) => annotationOf(each, key) !== undefined);
     if (value === undefined || isOurs) return [];
-    return [`annotation ${key} is "${shortText(value)}" on the live object; it counts in Git only`];
+    return [
+      `annotation ${key} is "${shortText(value)}" on the live object, where it has no effect; set it in Git`,
+    ];
   });
 }
 
 function findMisplaced(live: JsonObject): readonly string[] {
   const labels = ANNOTATIONS.filter((key) => labelOf(live, key) !== undefined);
-  const words = labels.map((key) => `label ${key} says nothing, it is expected as an annotation`);
+  const words = labels.map((key) => `label ${key} has no effect; set it as an annotation`);
   if (annotationOf(live, skip) === undefined) return words;
-  return [...words, `annotation ${skip} says nothing, it is expected as a label`];
+  return [...words, `annotation ${skip} has no effect; set it as a label`];
 }

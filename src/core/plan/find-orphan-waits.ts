@@ -57,7 +57,8 @@ export function findOrphanWaits(key: ObjectKey, needs: Needs): OrphanWait | unde
   const all = [...new Set(found.map(({ reason }) => reason))].toSorted(compareText);
   if (all.length === 0) return undefined;
   const more = all.length > WAITS_MAX ? [`and for ${all.length - WAITS_MAX} more`] : [];
-  const goes = knot === undefined ? [] : [`goes together with the others of ${knot.text}`];
+  const goes =
+    knot === undefined ? [] : [`will be pruned with the rest of the dependency cycle ${knot.text}`];
   return {
     reason: [...goes, ...all.slice(0, WAITS_MAX), ...more].join("; "),
     behind: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(isNamed),
@@ -76,11 +77,11 @@ function waitFor({ id, isInGit, origin }: LiveDependent, needs: Needs): string |
   const other = needs.orphans.get(key);
   if (other !== undefined) {
     return other.keep === undefined
-      ? `waits for ${key}: it goes first`
-      : `waits for ${key}: it stays and depends on it (${origin})`;
+      ? `waits for ${key}, which must be pruned first`
+      : `waits for ${key}, which is kept and depends on it (${origin})`;
   }
-  if (isInGit) return `waits for ${key}: Git says that it depends on it (${origin})`;
+  if (isInGit) return `waits for ${key}, which depends on it in Git (${origin})`;
   return needs.world.cases.has(key)
-    ? `waits for ${key}: it still depends on it (${origin})`
+    ? `waits for ${key}, which still depends on it (${origin})`
     : undefined;
 }

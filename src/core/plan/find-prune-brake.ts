@@ -18,7 +18,7 @@ export function findPruneBrake(count: number, look: Look): string | undefined {
   });
   return what === undefined
     ? undefined
-    : `${what}: nothing is deleted until a commit ends with "${PRUNE_TRAILER}: ${rules.name}", or somebody runs: lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+    : `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}", or run: lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
 }
 
 function findCause(
@@ -30,7 +30,7 @@ function findCause(
     readonly percentMax: number;
   },
 ): string | undefined {
-  if (limit.isEmpty) return "Git has no object any more";
+  if (limit.isEmpty) return "Git contains no objects";
   const isMany = count > limit.objectsMax && count * 100 > limit.percentMax * limit.of;
-  return isMany ? `Git dropped ${countText(count, "object")} of ${limit.of} at once` : undefined;
+  return isMany ? `prune limit exceeded (${countText(count, "object")} of ${limit.of})` : undefined;
 }

@@ -63,9 +63,9 @@ export function findRevertRequest(
 function faultOf(text: string, names: readonly string[]): string {
   const shown = names.slice(0, NAMES_SHOWN_MAX).map(shortText);
   const more = names.length > shown.length ? [`${names.length - shown.length} more`] : [];
-  const known = names.length === 0 ? "nobody but Lockstep" : [...shown, ...more].join(", ");
-  const fault = text === "" ? "empty" : `"${shortText(text)}", which owns nothing of it`;
-  return `annotation ${CONTROL_KEYS.revert} is ${fault}; expected "all" or who owns something of the object: ${known}`;
+  const known = names.length === 0 ? "none besides Lockstep" : [...shown, ...more].join(", ");
+  const fault = text === "" ? "empty" : `"${shortText(text)}", which owns no field of the object`;
+  return `annotation ${CONTROL_KEYS.revert} is ${fault}; expected "all" or one of the object's field managers: ${known}`;
 }
 
 const NAMES_SHOWN_MAX = 8;

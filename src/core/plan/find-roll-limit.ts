@@ -38,8 +38,8 @@ export function findRollLimit(
     gate: "rolled-out",
     origin: ORIGIN,
     reason: "RollingOut",
-    want: `at most ${rollAtOnce} restart at the same time`,
-    have: "it restarts, too",
+    want: `at most ${rollAtOnce} restarting at a time`,
+    have: "it is also restarting",
   }));
 }
 

@@ -64,7 +64,7 @@ function findNamed(
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isUse = orphans.has(target) && !orphans.has(dependent);
     if (!isUse || edge.informational || isOrderOnly(edge)) return [];
-    const reason = `waits for ${dependent} of the stack ${name}: it still depends on it (${edge.origin})`;
+    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${edge.origin})`;
     return [{ target, by: dependent, stack: name, reason }];
   });
 }
@@ -89,7 +89,7 @@ function findRunning(
   return readings.filter(isRolling).flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);
-    const reason = `waits for ${by} of the stack ${name}: it may still use it until it is rolled out`;
+    const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
     return used
       .filter(([, { ref }]) => ref.id.namespace === id.namespace)
       .map(([target]) => ({ target, by, stack: name, reason }));

@@ -53,16 +53,17 @@ export function findSkip(
   });
   const wrong = labels.filter(({ value }) => value !== "true" && value !== "false");
   const notes = wrong.map(
-    ({ key, value }) => `label ${key} is "${shortText(value)}", only "true" skips`,
+    ({ key, value }) =>
+      `label ${key} is "${shortText(value)}"; set it to "true" to skip the object`,
   );
   const label = labels.find(({ value }) => value === "true")?.key;
   if (label === undefined) {
     const isIdle = until !== undefined && wrong.length === 0;
-    const idle = `annotation ${CONTROL_KEYS.skipUntil} without the label skips nothing`;
+    const idle = `annotation ${CONTROL_KEYS.skipUntil} has no effect without the skip label`;
     return { skip: undefined, notes: isIdle ? [idle] : notes };
   }
   if (!rules.allowSkip) {
-    const denied = `label ${label} is set, but the configuration denies it (allowSkip: false)`;
+    const denied = `label ${label} is ignored, because skipping is disabled (allowSkip: false)`;
     return { skip: undefined, notes: [...notes, denied] };
   }
   const found = timeSkip(live, { label, until }, nowMs);
@@ -81,12 +82,12 @@ function timeSkip(
 ): SkipFinding {
   const endsAtMs = until === undefined ? undefined : parseTime(until);
   if (endsAtMs !== undefined && endsAtMs <= nowMs) {
-    const ended = `its skip ended at ${shortText(until ?? "")}; label ${label} may go`;
+    const ended = `its skip expired at ${shortText(until ?? "")}; remove label ${label}`;
     return { skip: undefined, notes: [ended] };
   }
   const skip = { label, ...setterOf(live, label), until: shortText(until ?? ""), endsAtMs };
   if (until === undefined || endsAtMs !== undefined) return { skip, notes: [] };
-  const fault = `annotation ${CONTROL_KEYS.skipUntil} is "${shortText(until)}", no RFC 3339 time such as 2030-01-31T18:00:00Z: the skip lasts until the label goes`;
+  const fault = `annotation ${CONTROL_KEYS.skipUntil} is "${shortText(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
   return { skip, notes: [fault] };
 }
 

@@ -83,15 +83,15 @@ function findObstacle(item: ObjectCase): Blocker | undefined {
     return { ...self, reason: "Unreadable", want: "readable", have: sighting.reason };
   }
   if (item.lastApplied.kind === "unreachable") {
-    const have = `it was written at commit ${item.lastApplied.revision.slice(0, 10)}, and the repository that knows it does not answer`;
+    const have = `it was last applied from commit ${item.lastApplied.revision.slice(0, 10)}, which cannot be read because the repository is unreachable`;
     return { ...self, reason: "Unreadable", want: "a known commit", have };
   }
   if (item.isOwnedByOther && item.owner.kind === "other") {
     const { name } = item.owner;
     const want =
       item.takeOver.kind === "done"
-        ? `its removal from ${name}: what lockstep.dev/take-over asked for was done once, and ${name} has it again`
-        : `lockstep.dev/take-over: ${name} in Git, or its removal there`;
+        ? `its removal from ${name}: lockstep.dev/take-over was already used once, and ${name} has reclaimed it`
+        : `lockstep.dev/take-over: ${name} in Git, or its removal from that owner`;
     return { ...self, reason: "OwnedByOther", want, have: name };
   }
   if (item.live !== undefined && isTerminating(item.live)) {

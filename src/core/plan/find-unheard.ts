@@ -24,7 +24,11 @@ export function findUnheard(ref: ObjectRef, world: World): Unheard | undefined {
   const stranger = siblings.find((each) => !isKnown(each));
   if (hearing === undefined || !counts(hearing, stranger, world.look)) {
     ask(world, { ask: "siblings", ref });
-    return { reason: "the other stacks are asked for it", behind: [], lookAgainAtMs: undefined };
+    return {
+      reason: "checking whether another stack uses it",
+      behind: [],
+      lookAgainAtMs: undefined,
+    };
   }
   if (stranger === undefined) return undefined;
   return {
@@ -47,8 +51,8 @@ function isKnown({ keys, readings }: Sibling): boolean {
 
 function explainStranger({ name, keys }: Sibling): string {
   return keys === undefined
-    ? `nobody knows yet whether it moves to the stack ${name}, which is not looked at`
-    : `nobody knows yet whether the stack ${name} uses it, which has not looked at the cluster`;
+    ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
+    : `it may be used by stack ${name}, which has not read the cluster yet`;
 }
 
 /** What was heard before is good for holding. */

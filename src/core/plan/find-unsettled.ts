@@ -23,7 +23,7 @@ export function findUnsettled(
   const [unsettled] = moving === undefined ? findUnread(running, world) : [moving];
   return unsettled === undefined
     ? undefined
-    : `waits for ${objectKey(unsettled.ref.id)}: it may still use it until it is rolled out`;
+    : `waits for ${objectKey(unsettled.ref.id)}, which may use it until its rollout completes`;
 }
 
 /** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */

@@ -22,13 +22,16 @@ export function mayRecreate(item: ObjectCase, write: IntendedWrite): boolean {
 /** Why an object is never deleted to be made anew, whatever its annotation allows; `undefined`: nothing forbids it. */
 export function findProtection({ manifest, live, isMember }: ObjectCase): string | undefined {
   if (live !== undefined && !isMember) {
-    return "nothing shows that this stack ever applied it, so it may be somebody else's: delete it yourself if it is to go";
+    return "there is no record that this stack applied it; delete it manually to have it replaced";
   }
-  if (isProtectedKind(manifest.id)) return `a ${manifest.id.kind} takes more with it than itself`;
+  if (isProtectedKind(manifest.id))
+    return `deleting a ${manifest.id.kind} also deletes other objects or data`;
   const mark = [manifest.body, live].map((each) => each && findKeepingMark(each)).find(Boolean);
   if (mark !== undefined) return mark;
   const policy = live === undefined ? undefined : findClaimPolicy(manifest.id, live);
-  return policy === undefined ? undefined : `its claims would go with it (${policy})`;
+  return policy === undefined
+    ? undefined
+    : `its PersistentVolumeClaims would be deleted too (${policy})`;
 }
 
 /**

@@ -13,15 +13,15 @@ export function unseenBlocker(
   want: string,
 ): Blocker {
   const help = isForbidden
-    ? "; let the agent get, list and watch this kind in all namespaces"
-    : "; it is tried again";
+    ? "; grant the agent get, list and watch on this kind in all namespaces"
+    : "; will retry";
   return {
     to: { group, kind, namespace: "", name: "*" },
     gate: "lockstep",
     origin: UNSEEN_ORIGIN,
     reason: "Unreadable",
     want,
-    have: `its objects cannot be listed (${reason}), so nobody knows whether one that depends on this object runs above ${want}${help}`,
+    have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${want}${help}`,
   };
 }
 

@@ -17,12 +17,14 @@ export function describeRelease(
   const set = places.map(({ path, by }) => {
     const named = `${readablePath(formatPath(path))} of ${object}`;
     const who =
-      by.by === "ignore" ? "ignore leaves it to others" : `${by.holder} sets it; leave it out`;
-    return `${named} counts only when the object is created: ${who}`;
+      by.by === "ignore"
+        ? "an ignore rule covers it"
+        : `${by.holder} sets it; remove it from the manifest`;
+    return `${named} is applied only when the object is created: ${who}`;
   });
   const whole = atomic.map(
     ({ rule, place: above }) =>
-      `ignore of ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is owned as a whole; ignore that`,
+      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,
   );
   return [...new Set([...set, ...whole])].map((what) => ({ where, what }));
 }
@@ -32,6 +34,6 @@ export function describeUnlisted(unlisted: ReadonlyMap<string, string>): readonl
   const kind = kindKey(AUTOSCALERS.horizontal);
   return [...unlisted].map(([namespace, reason]) => ({
     where: `${kind}/${namespace}`,
-    what: `autoscalers that are not in Git are not known (${reason}): replicas are left alone only where kube-controller-manager scaled them`,
+    what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
   }));
 }

@@ -63,7 +63,7 @@ function summaryOf(report: DriftReport): string {
   const revision =
     report.revision === "" ? "no commit yet" : `commit ${markdownCode(report.revision)}`;
   // Two spaces end a line without ending the paragraph.
-  return `${verdictOf(report)}${since}  \nLooked at ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
+  return `${verdictOf(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
 }
 
 /** With those for which the report has no room. */
@@ -101,6 +101,6 @@ function verdictOf(report: DriftReport): string {
   if (drift === "none") return "The cluster does not differ from Git.";
   if (entries.some(({ state }) => state === "open")) return "The cluster differs from Git.";
   return countAll(report, "held") === 0
-    ? "The cluster is as Git says again."
-    : "What others changed is as it was before.";
+    ? "The cluster matches Git again."
+    : "No drift remains, but some objects are held.";
 }

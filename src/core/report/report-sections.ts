@@ -30,18 +30,18 @@ export function reportSections(report: DriftReport): readonly ReportSection[] {
   }
   return [
     { title: "Differences", ...entriesTable(entries), unlisted: dropped },
-    { title: "No edit can be offered", ...unadoptableTable(entries), unlisted: 0 },
+    { title: "Cannot be adopted automatically", ...unadoptableTable(entries), unlisted: 0 },
     listed("held", { title: "Held objects", ...heldTable(held) }),
     { title: "Deadlocks", rows: deadlockLines(held), unlisted: 0 },
     listed("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
     listed("overrides", {
-      title: "Let through with an unknown version",
+      title: "Allowed with an unknown version",
       rows: overrides.map(({ id, message }) => `- ${markdownCode(id)}: ${markdownCode(message)}`),
     }),
     listed("fights", { title: "Fights", rows: fights.map(fightLine) }),
     listed("orphans", { title: "Orphans", ...orphansTable(orphans) }),
     listed("restarts", { title: "Restarts", rows: restarts.map(restartLine) }),
-    listed("ignored", { title: "Differs, ignored", ...ignoredTable(ignored) }),
+    listed("ignored", { title: "Ignored differences", ...ignoredTable(ignored) }),
   ];
 }
 
@@ -68,7 +68,7 @@ function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
             ]),
           ],
     );
-  return { columns: ["Difference", "Why not"], rows };
+  return { columns: ["Difference", "Reason"], rows };
 }
 
 function compareRank(a: ReportEntry, b: ReportEntry): number {
@@ -108,7 +108,7 @@ function wantedText({ class: driftClass, path, desired }: DriftStatus): string {
 /** The cluster records no time of a removal: the agent only knows when it saw it. */
 function whenText(drift: DriftStatus): string {
   const when = findDriftTime(drift);
-  if (when === undefined) return "nobody knows when";
+  if (when === undefined) return "time unknown";
   return when.kind === "seen" ? `seen ${markdownCode(when.time)}` : markdownCode(when.time);
 }
 
@@ -119,14 +119,14 @@ function fightLine(fight: FightStatus): string {
   const what = path === "" ? "the whole object" : markdownCode(readablePath(path));
   const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
   const pace = explainPace(left === undefined ? fight : { ...fight, left: markdownCode(left) });
-  return `- ${markdownCode(id)}: ${who} took ${what} ${countText(count, "time")} (${when}); ${pace}`;
+  return `- ${markdownCode(id)}: ${who} changed ${what} ${countText(count, "time")} (${when}); ${pace}`;
 }
 
 function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {
   const rows = orphans.map(({ id, action, reason }) =>
     markdownRow([markdownCode(id), markdownCode(action), markdownCode(reason)]),
   );
-  return { columns: ["Object", "What becomes of it", "Why"], rows };
+  return { columns: ["Object", "Action", "Reason"], rows };
 }
 
 /** Workloads that one line names; the JSON file has all. */
@@ -141,7 +141,7 @@ function restartLine({ at, consumers, source }: RestartStatus): string {
 
 function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {
   const done = action === state ? "" : ` (${markdownCode(action)})`;
-  const rolled = rollsPods === true ? ", which rolled its pods" : "";
+  const rolled = rollsPods === true ? ", which restarted its pods" : "";
   return `${state}${done}${rolled}, ${markdownCode(driftClass)}`;
 }
 
@@ -163,7 +163,7 @@ function heldTable(held: readonly HeldObject[]): MarkdownTable {
       ]),
     ),
   );
-  return { columns: ["Tier", "Object", "Waits for (gate)", "Why", "Since"], rows };
+  return { columns: ["Tier", "Object", "Waits for (gate)", "Reason", "Since"], rows };
 }
 
 /** Objects on one circle say the same. */
@@ -184,7 +184,7 @@ function skippedTable(skipped: NonNullable<DriftReport["skipped"]>): MarkdownTab
       markdownCode(label),
       by === "" ? "unknown" : markdownCode(by),
       at === "" ? "unknown" : markdownCode(at),
-      until === "" ? "the label goes" : markdownCode(until),
+      until === "" ? "the label is removed" : markdownCode(until),
     ]),
   );
   return { columns: ["Object", "Label", "Set by", "When", "Until"], rows };

@@ -56,10 +56,10 @@ function effectOn(
 
 /** Kinds whose pods nobody replaces for a changed content, and why. */
 const OTHER_KINDS: ReadonlyMap<string, Effect> = new Map([
-  ["CronJob.batch", { effect: "next-run", why: "its next run reads what is there then" }],
-  ["Job.batch", none("a Job cannot be changed: it reads what is there when it begins")],
-  ["Pod", none("nothing replaces a Pod that stands alone")],
-  ["ReplicaSet.apps", none("a ReplicaSet does not replace the pods that it has")],
+  ["CronJob.batch", { effect: "next-run", why: "its next run reads the current content" }],
+  ["Job.batch", none("a Job is immutable and reads the content when it starts")],
+  ["Pod", none("a standalone Pod has no controller to recreate it")],
+  ["ReplicaSet.apps", none("a ReplicaSet does not replace existing pods")],
 ]);
 
 function effectByKind(id: ObjectId): Effect {
@@ -67,8 +67,8 @@ function effectByKind(id: ObjectId): Effect {
   if (known !== undefined) return known;
   return none(
     id.group.endsWith("k8s.elastic.co")
-      ? "its operator restarts what it runs by itself"
-      : `secrets.templates does not say where ${kindKey(id)} has its pod template`,
+      ? "its operator handles restarts"
+      : `secrets.templates has no pod template path for ${kindKey(id)}`,
   );
 }
 
@@ -88,7 +88,7 @@ function findObstacle(
   const mode = grounds.modeOf(manifest);
   if (mode !== "enforce") return `its mode is ${mode}`;
   if (!restarts.imagePullSecrets && references.every(({ pullsImages }) => pullsImages)) {
-    return "it only pulls images with it, and secrets.imagePullSecrets is false";
+    return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }
   return isWatched(manifest, grounds)
     ? undefined

@@ -26,12 +26,12 @@ export function describeUnseenSources(sources: SourceView | undefined): readonly
 
 /** More of them are asked for by workloads than are followed one by one. */
 export function explainUnnamed(leftOut: number): string {
-  return `workloads with ${CONTROL_KEYS.restart}: "on" name more Secrets and ConfigMaps than are followed one by one: changes of ${leftOut} of them restart nothing; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
+  return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${leftOut} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
 
 function lint(what: string, reason: string): Lint {
-  const way = "let the agent read them, or set secrets.watch: off";
-  return { where: "", what: `changes of ${what} restart nothing: ${reason}; ${way}` };
+  const way = "grant the agent read access, or set secrets.watch: off";
+  return { where: "", what: `changes to ${what} do not restart pods: ${reason}; ${way}` };
 }
 
 /** Sources of Git that ask another agent for restarts, or one whose name is mistyped. */
@@ -43,7 +43,7 @@ export function describeOtherAgents(
     const isSource = id.group === "" && (id.kind === "Secret" || id.kind === "ConfigMap");
     const asked = isSource ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
     if (asked === undefined || asked === agent) return [];
-    const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} names the agent "${asked}", and this is "${agent}": nothing restarts here when it changes`;
+    const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${asked}", but this agent is "${agent}", so it restarts no pods when the object changes`;
     return [{ where: `${place.file}:${place.line}:${place.column}`, what }];
   });
 }
@@ -59,7 +59,7 @@ export function describeLeftOut(
     if (template === undefined || restartChoice(body) === "off") return [];
     const leftOut = countLeftOut(body, template, restarts);
     if (leftOut === 0) return [];
-    const what = `${objectKey(id)} uses more Secrets and ConfigMaps than are watched for one workload: changes of the last ${leftOut} that it names restart nothing`;
+    const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${leftOut} that it references do not restart pods`;
     return [{ where: `${place.file}:${place.line}:${place.column}`, what }];
   });
 }

@@ -14,7 +14,7 @@ import { withStrategy } from "./with-strategy.ts";
 export function assessDaemonSet(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = statusCount(object, "desiredNumberScheduled");
-  if (want === undefined) return waiting("NotObserved", "its status counts no nodes");
+  if (want === undefined) return waiting("NotObserved", "its status has no node count yet");
   return firstShut([
     assessCount(
       { have: statusCount(object, "currentNumberScheduled"), want, word: "created" },

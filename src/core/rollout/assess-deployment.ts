@@ -51,7 +51,7 @@ function assessDeadline(body: JsonObject): Verdict {
 
 function assessExtra(body: JsonObject, want: number): Verdict {
   const extra = (statusCount(body, "replicas") ?? 0) - want;
-  return extra > 0 ? waiting("RollingOut", `${extra} pods more than ${want}`) : OK;
+  return extra > 0 ? waiting("RollingOut", `${extra} pods more than the desired ${want}`) : OK;
 }
 
 function assessConditions(body: JsonObject): Verdict {

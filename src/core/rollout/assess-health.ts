@@ -41,7 +41,7 @@ function assessGeneric(reading: RolloutReading): Verdict {
       ? waiting("RollingOut", conditionText(object, "Reconciling"))
       : OK,
     conditionStatus(object, "Stalled") === "True" ? failed(conditionText(object, "Stalled")) : OK,
-    hasNeverWrittenStatus(reading) ? waiting("NotReady", "it has never written status") : OK,
+    hasNeverWrittenStatus(reading) ? waiting("NotReady", "it has no status yet") : OK,
   ]);
 }
 

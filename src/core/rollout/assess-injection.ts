@@ -23,7 +23,7 @@ export function assessInjection({ object }: RolloutReading): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
   const asking = ASKS_FOR_CA.find((key) => Object.hasOwn(annotations, key));
   if (asking === undefined || callsOf(object).every(hasBundle)) return OK;
-  return waiting("NotReady", `no CA is put in yet, which its annotation ${asking} asks for`);
+  return waiting("NotReady", `the CA bundle requested by annotation ${asking} is not injected yet`);
 }
 
 /** Where a bundle belongs: in each webhook's `clientConfig`, or in the spec of an APIService. */

@@ -19,7 +19,7 @@ export function assessPresence(party: Party): Verdict {
 
 function assessStay({ isLeaving, reading }: Party): Verdict {
   if (isLeaving === true) {
-    return waiting("TargetTerminating", "it is about to be deleted and made anew");
+    return waiting("TargetTerminating", "it is about to be recreated");
   }
   return reading !== undefined && isTerminating(reading.object)
     ? waiting("TargetTerminating", "it is being deleted")

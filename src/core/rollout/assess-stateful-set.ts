@@ -17,7 +17,7 @@ export function assessStatefulSet(reading: RolloutReading): Verdict {
   const want = numberAt(object, "spec", "replicas") ?? 1;
   return firstShut([
     textAt(object, "status", "updateRevision") === undefined
-      ? waiting("NotObserved", "its status names no update revision")
+      ? waiting("NotObserved", "its status has no update revision")
       : OK,
     withStrategy(object, assessRevisions(reading, want)),
     assessCount({ have: statusCount(object, "replicas"), want, word: "created" }, "RollingOut"),

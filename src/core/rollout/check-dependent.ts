@@ -112,14 +112,12 @@ function unknownTargetGate(
   seen: { readonly text: string | undefined; readonly known: Version | undefined },
 ): GateFinding {
   if (seen.known === undefined) return OPEN;
-  const detail = `it runs ${seen.known.text}, and ${newVersion(seen.text)} is no version to compare that with`;
+  const detail = `it runs ${seen.known.text}, but ${newVersion(seen.text)} is not a valid version to compare with`;
   return unknownVersionGate(edge, party, { want: "a version", detail });
 }
 
 function newVersion(text: string | undefined): string {
-  return text === undefined
-    ? "what Git gives this object"
-    : `${text}, which Git gives this object,`;
+  return text === undefined ? "this object's value in Git" : `${text}, this object's value in Git,`;
 }
 
 function isNeverSatisfiable(

@@ -171,7 +171,7 @@ function behindGate(
     ? shutGate(edge, party, {
         reason: "StatusBehindPods",
         want,
-        have: `status says ${seen.floor.text}, its pods are above`,
+        have: `status reports ${seen.floor.text}, but its pods run a newer version`,
       })
     : shutGate(edge, party, { reason: "VersionBehind", want, have: seen.floor.text });
 }
@@ -183,7 +183,7 @@ function checkRollout({ end, paths }: Upward): GateFinding {
   if (rollout.blockers.length > 0) return rollout;
   const text = wantedVersion(party, paths);
   if (parseVersion(text) !== undefined) return rollout;
-  const detail = text === undefined ? "it declares no version" : `${text} is no version`;
+  const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
   return unknownVersionGate(edge, party, { want: "a version", detail });
 }
 

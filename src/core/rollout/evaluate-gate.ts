@@ -89,7 +89,7 @@ function rangeGate(
   const presence = assessPresence(target);
   if (presence.kind !== "ok") return gateOfVerdict(edge, target, { verdict: presence, want });
   if (target.reading === undefined) {
-    const verdict = waiting("RollingOut", "applied just now; not looked at since");
+    const verdict = waiting("RollingOut", "applied just now; not observed yet");
     return gateOfVerdict(edge, target, { verdict, want });
   }
   const versions = readVersions(target.reading, { paths, trust: edge.trust });
@@ -119,7 +119,7 @@ function isOutside(text: string, range: string): boolean {
 
 function silenceOf(unknown: readonly string[], texts: readonly string[]): string | undefined {
   const strange = texts.find((text) => parseVersion(text) === undefined);
-  if (strange !== undefined) return `${strange} is no version`;
+  if (strange !== undefined) return `${strange} is not a valid version`;
   if (texts.length === 0) return "it declares no version";
   return unknown[0] === undefined ? undefined : `${unknown[0]} reports no version`;
 }

@@ -11,23 +11,22 @@ export interface ExternalTarget {
 /** Why no version came from a target outside the cluster, with the words for it. Fixed texts: what was read or answered is never part of them. */
 export const EXTERNAL_FAULTS = {
   "not-allowed": "its host is not in external.allow",
-  "address-refused":
-    "its name leads to a loopback or link-local address, or to the API server itself",
+  "address-refused": "its host resolves to a loopback or link-local address, or to the API server",
   "too-many": "the stack has more than 100 targets outside the cluster",
-  "unknown-kind": "nobody knows how to ask its kind for a version",
-  "bad-url": "the url in its Secret is no https:// address without credentials, query and fragment",
+  "unknown-kind": "version checks are not supported for its kind",
+  "bad-url": "the url in its Secret must be an https:// URL without credentials, query or fragment",
   "no-credentials": "its Secret lacks url, or username and password, or api-key",
-  "bad-ca": "the ca.crt in its Secret is no PEM certificate",
-  "not-resolved": "its name cannot be resolved",
-  "not-connected": "it cannot be connected to",
+  "bad-ca": "the ca.crt in its Secret is not a valid PEM certificate",
+  "not-resolved": "its host name cannot be resolved",
+  "not-connected": "the connection to it failed",
   "tls-failed": "its certificate is not trusted, or TLS failed",
-  "timed-out": "it did not answer in time",
-  unauthorized: "it refuses the credentials of its Secret (401)",
-  forbidden: "its credentials may not ask for the version (403)",
-  redirected: "it redirects, which is not followed",
-  "other-status": "it answered neither with success nor with a known refusal",
-  "too-large": "its answer is larger than 64 KiB",
-  "no-version": "its answer holds no version",
+  "timed-out": "the request to it timed out",
+  unauthorized: "it rejected the credentials in its Secret (401)",
+  forbidden: "its credentials lack permission to read the version (403)",
+  redirected: "it returned a redirect, which Lockstep does not follow",
+  "other-status": "it returned an unexpected HTTP status",
+  "too-large": "its response is larger than 64 KiB",
+  "no-version": "its response contains no version",
 } as const;
 
 export type ExternalFault = keyof typeof EXTERNAL_FAULTS;

@@ -27,5 +27,5 @@ export function assessRevisions(reading: RolloutReading, want: number): Verdict 
 }
 
 function oldPodsText(count: number): string {
-  return `${count} old ${count === 1 ? "pod" : "pods"} still there`;
+  return `${count} old ${count === 1 ? "pod" : "pods"} remaining`;
 }

@@ -20,7 +20,7 @@ export function assessReady(party: Party): Verdict {
     return waiting("TargetNotApplied", "its own change is not applied yet");
   }
   if (party.change === "sent" || party.reading === undefined) {
-    return waiting("RollingOut", "applied just now; not looked at since");
+    return waiting("RollingOut", "applied just now; not observed yet");
   }
   if (party.isDrifted) {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
@@ -46,7 +46,10 @@ function assessVersions(reading: RolloutReading, options: VersionOptions): Verdi
   if (declared === undefined) return OK;
   const others = versions.running.filter((text) => !isSameVersion(text, declared));
   if (others.length > 0 && versions.statusBehindPods && !versions.seesPods) {
-    return waiting("StatusBehindPods", `status says ${others.join(", ")}, its pods are above`);
+    return waiting(
+      "StatusBehindPods",
+      `status reports ${others.join(", ")}, but its pods run a newer version`,
+    );
   }
   const wanted = parseVersion(declared);
   if (wanted === undefined && others.length > 0) {
@@ -71,7 +74,9 @@ function assessDistance(others: readonly string[], wanted: Version): Verdict {
     return waiting("VersionAhead", highest.text);
   }
   if (highest !== undefined) return waiting("RollingOut", `it runs ${highest.text}`);
-  return others[0] === undefined ? OK : waiting("VersionUnknown", `${others[0]} is no version`);
+  return others[0] === undefined
+    ? OK
+    : waiting("VersionUnknown", `${others[0]} is not a valid version`);
 }
 
 function assessSilence({ unknown }: VersionReading): Verdict {

@@ -70,7 +70,7 @@ function heldTiers(stack: StackStatus): readonly string[] {
 function problemText(problems: readonly Problem[]): string {
   const [first, ...more] = problems;
   if (first === undefined) return "not applied";
-  const others = more.length === 0 ? "" : `, and ${countText(more.length, "more problem")}`;
+  const others = more.length === 0 ? "" : `, and ${countText(more.length, "more error")}`;
   return `not applied: ${first.where}: ${first.what}${others}`;
 }
 

@@ -24,7 +24,7 @@ export function describeDifferences(
   const there = new Set(preview.drift.map(driftIdentity));
   const past = (earlier?.drift ?? [])
     .filter((drift) => drift.action === "reverted" && !there.has(driftIdentity(drift)))
-    .map((drift) => describe(drift, { state: "past", outcome: "it was taken back" }));
+    .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
   return {
     name,
     revision,

@@ -28,9 +28,9 @@ export function describeState(stack: StackStatus): StateInWords {
 function findWholeRefusal({ refusals, revision }: StackStatus): StateInWords | undefined {
   const codes = new Set(refusals.filter(({ id }) => id === "").map(({ code }) => code));
   if (codes.size === 0) return undefined;
-  const last = revision === "" ? "" : `; ${shortCommit(revision)} is in force`;
+  const last = revision === "" ? "" : `; the active revision is ${shortCommit(revision)}`;
   return {
-    text: `the cluster, the repository or its forge refused (${[...codes].join(", ")})${last}`,
+    text: `a request to the cluster, repository or forge failed (${[...codes].join(", ")})${last}`,
     tone: "bad",
   };
 }
@@ -39,9 +39,9 @@ function findSuspension({ suspended, revision }: StackStatus): StateInWords | un
   if (suspended === undefined) return undefined;
   const { reason, until } = suspended;
   const why = reason === "" ? "" : `: ${reason}`;
-  const end = until === "" ? "until somebody resumes it" : `until ${until}`;
+  const end = until === "" ? "until resumed" : `until ${until}`;
   return {
-    text: `suspended ${end}, nothing is written at ${shortCommit(revision)}${why}`,
+    text: `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`,
     tone: "wait",
   };
 }
@@ -49,11 +49,13 @@ function findSuspension({ suspended, revision }: StackStatus): StateInWords | un
 function findRefusedTip(stack: StackStatus): StateInWords | undefined {
   const { problems, revision, tip } = stack;
   if (!isTipRefused(stack)) return undefined;
-  const count = countText(problems.length, "problem");
+  const count = countText(problems.length, "validation error");
   // Nothing was looked at: what was typed is wrong.
-  if (tip === "") return { text: `not synced, there is ${count}`, tone: "bad" };
+  if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
   const rest =
-    revision === "" ? "nothing is in force yet" : `${shortCommit(revision)} stays in force`;
+    revision === ""
+      ? "no active revision yet"
+      : `the active revision is still ${shortCommit(revision)}`;
   return { text: `${shortCommit(tip)} is not applied, it has ${count}; ${rest}`, tone: "bad" };
 }
 
@@ -61,39 +63,40 @@ function findStall(stack: StackStatus): StateInWords | undefined {
   const [first, ...more] = stack.objects.filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
   const name = nameObjects(stack)(first.id);
-  const who = more.length === 0 ? `${name} makes` : `${name} and ${more.length} more make`;
+  const who =
+    more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
   return { text: `stalled at ${shortCommit(stack.revision)}, ${who} no progress`, tone: "bad" };
 }
 
 function findRefusedPart({ refusals, problems, revision }: StackStatus): StateInWords | undefined {
   const parts = [
-    ...(refusals.length === 0 ? [] : [countText(refusals.length, "refusal")]),
-    ...(problems.length === 0 ? [] : [countText(problems.length, "problem")]),
+    ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
+    ...(problems.length === 0 ? [] : [countText(problems.length, "validation error")]),
   ];
   if (parts.length === 0) return undefined;
-  return { text: `${shortCommit(revision)} is in force with ${parts.join(" and ")}`, tone: "bad" };
+  return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
 }
 
 /** That the whole stack is left as it is stands nowhere else. */
 function withMode(state: StateInWords, { objects }: StackStatus): StateInWords {
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
   if (mode === "observe") {
-    return { ...state, text: `${state.text}; mode: observe, nothing of it is written` };
+    return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
   }
   if (mode === "create-only") {
-    return { ...state, text: `${state.text}; mode: create-only, what exists is never changed` };
+    return { ...state, text: `${state.text}; mode: create-only, existing objects are not updated` };
   }
   return state;
 }
 
 function summarizeProgress(stack: StackStatus): StateInWords {
   const { objects, drift, inSync, revision } = stack;
-  if (revision === "") return { text: "nothing is in force yet", tone: "wait" };
+  if (revision === "") return { text: "no active revision yet", tone: "wait" };
   const commit = shortCommit(revision);
   const left = leftText(objects);
   if (isOff(stack)) {
     return {
-      text: "off (mode: off in the configuration), nothing of it is looked at or written",
+      text: "off (mode: off in the configuration), not checked or synced",
       tone: "wait",
     };
   }
@@ -116,7 +119,7 @@ function summarizeProgress(stack: StackStatus): StateInWords {
     return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
   }
   const open = drift.filter(isOpen).length;
-  const why = open === 0 ? "" : ` with ${countText(open, "open difference")}`;
+  const why = open === 0 ? "" : ` with ${countText(open, "unresolved difference")}`;
   return { text: `out of sync at ${commit}${why}${left}`, tone: "bad" };
 }
 

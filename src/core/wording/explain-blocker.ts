@@ -16,21 +16,21 @@ const WORDS: Readonly<Record<ReasonCode, Words>> = {
   VersionAhead: (blocker) => `${runs(blocker)}, which is above ${blocker.want}`,
   VersionOutOfRange: (blocker) => `${runs(blocker)}, which is outside of ${blocker.want}`,
   VersionUnsatisfiable: ({ have, want }) =>
-    `Git gives it ${have} and this needs ${want}, so only another commit can help`,
+    `Git declares ${have} for it, but ${want} is required; change one of the versions in Git`,
   StatusBehindPods: wanted(seen("its status is behind its pods")),
-  ExternalUnreachable: seen("it is outside the cluster and does not answer"),
-  Stalled: seen("it makes no progress"),
-  Cycle: seen("each of the two waits for the other"),
+  ExternalUnreachable: seen("the external target is unavailable"),
+  Stalled: seen("it is making no progress"),
+  Cycle: seen("the two are in a dependency cycle"),
   Unreadable: seen("it could not be read"),
   NotServed: seen("the cluster does not serve its kind yet"),
-  Refused: seen("it was refused"),
-  OwnedByOther: ({ have, want }) => `belongs to ${have}; what helps is ${want}`,
+  Refused: seen("it was rejected"),
+  OwnedByOther: ({ have, want }) => `belongs to ${have}; managing it here requires ${want}`,
 };
 
 /** Why a gate is shut, in words about the target: `it runs 8.19.2, 9.1.0 wanted`. */
 export function explainBlocker(blocker: BlockerStatus): string {
   const { reason } = blocker;
-  return isReasonCode(reason) ? WORDS[reason](blocker) : seen("its gate is shut")(blocker);
+  return isReasonCode(reason) ? WORDS[reason](blocker) : seen("its gate is closed")(blocker);
 }
 
 /**

@@ -11,7 +11,7 @@ export function explainCertainty(drift: DriftStatus): string {
     case "recorded":
       return `recorded: ${recordOf(drift)}`;
     case "shared":
-      return "shared: each of them owns it, and nobody knows whose value it was first";
+      return "shared: several field managers own the field, and which one set it first is unknown";
     default:
       return `unknown: ${ignoranceOf(drift)}`;
   }
@@ -19,23 +19,23 @@ export function explainCertainty(drift: DriftStatus): string {
 
 function recordOf({ class: kind, operation }: DriftStatus): string {
   if (kind === "coowned" || kind === "legacy") {
-    return "its entry in managedFields owns it; who wrote the value is another question";
+    return "this manager owns the field in managedFields, but may not have set the value";
   }
   if (kind === "removed") {
-    return "the agent saw the one write that took it away, and it was this manager's; names can be forged";
+    return "the agent observed this manager's write removing the field; manager names can be forged";
   }
   return operation === "Apply"
-    ? "the agent saw the one write that put this value there, and it was this manager's; names can be forged"
-    : "its entry in managedFields owns the value, which only the one that changed it last gets; names can be forged";
+    ? "the agent observed this manager's write setting the value; manager names can be forged"
+    : "managedFields records this manager as the last to change the value; manager names can be forged";
 }
 
 function ignoranceOf({ class: kind, manager, operation }: DriftStatus): string {
   if (manager !== "" && operation === "Apply") {
-    return `${manager} applies this value; somebody may have written the same before and let go of it since`;
+    return `${manager} applies this value, but another client may have set it first`;
   }
   if (manager !== "") return `the server merged the entries of several managers into ${manager}`;
   if (kind === "missing") return "the cluster does not record who deletes an object";
-  if (kind === "removed") return "who takes a field away leaves no entry";
-  if (kind === "legacy") return "who resets or strips managedFields leaves no entry";
-  return "nobody but us owns it: it was rewritten on the way in (by a webhook, or a default), or ownership was reset";
+  if (kind === "removed") return "managedFields does not record who removes a field";
+  if (kind === "legacy") return "the cluster does not record who resets or strips managedFields";
+  return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
 }

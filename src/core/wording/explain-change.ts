@@ -7,15 +7,15 @@ import { valueText } from "./value-text.ts";
 /** Actions of a drift in words; another one stands for itself. */
 const DONE: ReadonlyMap<string, string> = new Map([
   ["reverted", "reverted"],
-  ["observed", "left as it is"],
+  ["observed", "left unchanged"],
   ["ignored", "ignored by a rule"],
-  ["skipped", "left as it is (skipped)"],
-  ["contested", "reverted again and again; somebody fights for it"],
+  ["skipped", "left unchanged (skipped)"],
+  ["contested", "reverted repeatedly; another client keeps changing it"],
   ["failed", "the revert failed"],
   ["open", "not reverted yet"],
 ]);
 
-/** What was done about a drift, in words: `reverted`, `left as it is (mode create-only)`. */
+/** What was done about a drift, in words: `reverted`, `left unchanged (mode create-only)`. */
 export function explainAction({
   action,
   mode,
@@ -23,7 +23,7 @@ export function explainAction({
   rule,
 }: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
   const done = DONE.get(action) ?? action;
-  if (rollsPods === true) return `${done}, which rolled its pods`;
+  if (rollsPods === true) return `${done}, which restarted its pods`;
   if (rule !== undefined) return `${done} (${rule})`;
   return mode === undefined ? done : `${done} (mode ${mode})`;
 }
@@ -45,8 +45,8 @@ export function explainChange(drift: DriftStatus): string {
       return `${ownerOf(drift)} owns ${placeOf(drift)} too`;
     case "legacy":
       return drift.manager === "" && path === ""
-        ? `${who} took it out of our ownership`
-        : `${ownerOf(drift)} still owns ${placeOf(drift)} from earlier`;
+        ? `${who} removed Lockstep's field ownership`
+        : `${ownerOf(drift)} still owns ${placeOf(drift)} from an earlier write`;
     default:
       return `${drift.class} ${path} by ${who}`;
   }
@@ -59,7 +59,7 @@ function setterOf({ path }: DriftStatus): string {
 
 /** The place that holds it all may be the object itself. */
 function placeOf({ path }: DriftStatus): string {
-  return path === "" ? "fields of it" : readablePath(path);
+  return path === "" ? "some of its fields" : readablePath(path);
 }
 
 /** Whose entry it is, whoever wrote what is in it. */

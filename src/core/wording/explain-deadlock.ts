@@ -21,7 +21,7 @@ export interface FirmWait {
 /** The circle, each wait with its gate and origin, and what a person can do in Git. */
 export function explainDeadlock(circle: readonly FirmWait[]): string {
   const text = spellCycle(circle, describeWait);
-  return `no order of writes lets any of these go first: ${text}; ${adviceOf(circle)}`;
+  return `these objects block each other: ${text}; ${adviceOf(circle)}`;
 }
 
 function describeWait({ gate, origin }: FirmWait): string {
@@ -42,7 +42,7 @@ function adviceOf(circle: readonly FirmWait[]): string {
   const lowered = circle
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ dependent }) => objectKey(dependent));
-  return `in Git, let ${lowered[0] ?? "one of them"} keep the version that it runs, and lower it in a later commit`;
+  return `in Git, keep ${lowered[0] ?? "one of them"} at its running version, and downgrade it in a later commit`;
 }
 
 const PREFIX = "annotation:";
@@ -56,7 +56,7 @@ function rankOf({ origin }: FirmWait): number {
 function loosen(wait: FirmWait): string {
   const [dependent, target] = [objectKey(wait.dependent), objectKey(wait.target)];
   const { origin } = wait;
-  if (origin === AFTER) return `drop or loosen ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
+  if (origin === AFTER) return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
   return origin.startsWith(PREFIX)
     ? `change ${origin.slice(PREFIX.length)} of ${dependent}, so that it no longer comes after ${target}`
     : `add ${target}@none to ${CONTROL_KEYS.after} of ${dependent}`;

@@ -2,7 +2,7 @@ import { readablePath } from "../report/readable-path.ts";
 import type { FightStatus } from "../report/status-document.ts";
 import { countText } from "./count-text.ts";
 
-/** Who took what, how often, and how it goes on: `k9s and kubectl took spec.replicas 7 times: reverts go on, more slowly`. */
+/** Who took what, how often, and how it goes on: `k9s and kubectl changed spec.replicas 7 times: further reverts are rate-limited`. */
 export function explainFight(
   fight: Pick<
     FightStatus,
@@ -11,7 +11,7 @@ export function explainFight(
 ): string {
   const who = fight.managers.join(" and ") || "somebody";
   const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
-  return `${who} took ${what} ${countText(fight.count, "time")}: ${explainPace(fight)}`;
+  return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainPace(fight)}`;
 }
 
 /** How reverts of it go on. */
@@ -22,15 +22,15 @@ export function explainPace(
     case "in-budget":
       return "reverted each time, within the budget";
     case "contested":
-      return "reverts go on, more slowly";
+      return "further reverts are rate-limited";
     case "stopped":
-      return "its reverts are stopped until it is left alone";
+      return "reverts are paused until the changes stop";
     case "quiet":
-      return "contested earlier, quiet since";
+      return "contested earlier, unchanged since";
     case "again":
       return "contested earlier, since then reverted within the budget";
     case "left":
-      return `no longer reverted: ${fight.left ?? "it is left as it is"}`;
+      return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
     case "calm":
       return "not contested now";
   }

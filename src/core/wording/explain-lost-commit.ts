@@ -5,8 +5,8 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
   const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
   switch (answer) {
     case "unreachable":
-      return `${what} cannot be read now: these objects are held until the repository answers`;
+      return `${what} cannot be read: these objects are held until the repository is reachable`;
     case "lost":
-      return `${what} is no longer in the repository: what others changed on these objects since cannot be told from what Git changed, so they are applied anew; push that commit again to have such changes reported`;
+      return `${what} is no longer in the repository: drift on these objects cannot be distinguished from changes in Git, so they are reapplied; push that commit again to have the drift reported`;
   }
 }

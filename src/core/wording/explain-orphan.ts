@@ -1,6 +1,6 @@
 import type { OrphanStatus } from "../report/status-document.ts";
 
-/** What becomes of a member that Git no longer has, after its name: `no longer in Git, stays: pruning is off`. */
+/** What becomes of a member that Git no longer has, after its name: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
   { action, reason }: Pick<OrphanStatus, "action" | "reason">,
   tense: "done" | "planned" = "done",
@@ -12,6 +12,6 @@ export function explainOrphan(
     case "hold":
       return `no longer in Git, not deleted yet: ${reason}`;
     default:
-      return `no longer in Git, stays: ${reason}`;
+      return `no longer in Git, kept: ${reason}`;
   }
 }

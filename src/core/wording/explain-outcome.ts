@@ -10,20 +10,20 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   switch (drift.action) {
     case "reverted":
       return stack.suspended === undefined
-        ? "the next sync takes it back"
-        : "left while the stack is suspended; then it is taken back";
+        ? "the next sync reverts it"
+        : "it is reverted when the stack is resumed";
     case "contested":
-      return "the next sync takes it back, more slowly each time: somebody fights for it";
+      return "the next sync reverts it, with increasing delay: another client keeps changing it";
     case "skipped":
-      return `left: ${object?.skip === undefined ? "somebody asks for that" : explainSkip(object.skip)}`;
+      return `not reverted: ${object?.skip === undefined ? "the object is skipped" : explainSkip(object.skip)}`;
     case "ignored":
       return drift.rule === undefined
-        ? "left: a rule lets that manager own it"
-        : `left: a rule of the configuration lets it be (${drift.rule})`;
+        ? "not reverted: a rule allows this field manager"
+        : `not reverted: ignored by a rule (${drift.rule})`;
     case "observed":
-      return `left: ${reasonOf(drift)}`;
+      return `not reverted: ${reasonOf(drift)}`;
     default:
-      return `not taken back yet: ${obstacleOf(drift, { stack, object })}`;
+      return `not reverted yet: ${obstacleOf(drift, { stack, object })}`;
   }
 }
 
@@ -31,13 +31,13 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
 function reasonOf({ class: kind, manager, mode }: DriftStatus): string {
   if (mode !== undefined) return `mode ${mode}`;
   if (kind === "coowned") {
-    return "Git has the same; when Git drops it, the entry is taken over first";
+    return "the value matches Git; Lockstep takes over the field when it is removed from Git";
   }
-  if (kind === "legacy") return "the value is Git's; the entry is taken over with the next write";
+  if (kind === "legacy") return "the value matches Git; the next apply takes over the field";
   if (manager === "ancient-changes") {
-    return "fields of allowed managers may be merged into that entry; a path in ownership.revert is taken back all the same";
+    return "this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway";
   }
-  return "it cannot be taken back: its owner wrote it in another API version, or the object is not ours";
+  return "its field manager used another API version, or this stack does not manage the object";
 }
 
 function obstacleOf(

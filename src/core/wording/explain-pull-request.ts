@@ -8,9 +8,9 @@ import { valueText } from "./value-text.ts";
 export function explainPullRequest({ number, url, offered, base }: PullRequestStatus): string {
   const changes = countText(offered, "change");
   if (base !== undefined) {
-    return `pull request ${number} offers to take ${changes} into ${base}, which is not the synced branch: it is left as it is, and nothing else is offered until it is pointed back, merged or closed: ${url}`;
+    return `pull request ${number} proposes ${changes} to ${base}, which is not the synced branch; Lockstep will not update it or open another until it is retargeted, merged or closed: ${url}`;
   }
-  return `pull request ${number} offers to take ${changes} into Git: ${url}`;
+  return `pull request ${number} proposes adopting ${changes} into Git: ${url}`;
 }
 
 /** What people declined, and what makes it be offered again. */
@@ -18,8 +18,8 @@ export function explainDeclined(
   { id, path, live, manager, pullRequest, until }: DeclinedStatus,
   name: Naming,
 ): string {
-  const value = live === null ? "gone" : valueText(live);
+  const value = live === null ? "removed" : valueText(live);
   const who = manager === "" ? "" : ` by ${manager}`;
   const later = until === undefined ? "" : `, or the same change is made after ${until}`;
-  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is offered again once that one is opened again, or the value is another one${later}`;
+  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is proposed again if the pull request is reopened, or the value changes${later}`;
 }

@@ -9,5 +9,5 @@ export function explainReleases({ releases = [] }: Pick<ObjectStatus, "releases"
   if (releases.length === 0) return "";
   const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
   const more = releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
-  return `${named}${more} left to others from now on`;
+  return `${named}${more} released to other field managers`;
 }

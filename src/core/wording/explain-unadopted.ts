@@ -8,27 +8,28 @@ export function explainUnadopted(reason: UnadoptedReason): string {
 const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   secret: "values of Secrets are never written into Git",
   rights:
-    "RBAC and admission webhooks decide who may do what: reports.pullRequest.includeRights offers them, lockstep adopt --include-rights edits them",
+    "RBAC and admission webhooks control access and are excluded by default: set reports.pullRequest.includeRights, or run lockstep adopt --include-rights",
   kustomize:
     "kustomize builds this object: change the base, the overlay or the patch that sets the value",
   rendered:
     "a chart or variables produce this object: change the values, the variable or the template",
   encrypted:
     "the object holds secret values: edit its file with sops, or change the Secret that provides them",
-  "missing-object": "the whole object is gone: delete its manifest to keep it so",
-  ownership: "Git and the cluster say the same, only who owns the field differs",
-  "control-key":
-    "the field is the agent's or the server's own, and is never taken from the cluster",
-  "no-manifest": "no manifest of this object is in the file that had it",
-  "no-file": "its file is not there, is a link, or is no text that can be written back",
-  already: "the file says so already: commit and push it",
-  "git-moved": "the file says something else by now than what the cluster was compared with",
+  "missing-object":
+    "the object was deleted from the cluster: delete its manifest to adopt the deletion",
+  ownership: "the value matches Git; only field ownership differs",
+  "control-key": "the field is set by Lockstep or the API server and is never adopted",
+  "no-manifest": "the file no longer contains this object's manifest",
+  "no-file": "its file is missing, is a symbolic link, or is not editable text",
+  already: "the file already has this value: commit and push it",
+  "git-moved": "the value in the file has changed since it was compared with the cluster",
   "not-in-file": "the file does not set it, so there is nothing to remove",
-  "shared-anchor": "other places of the file read the same anchor, and would change with it",
-  merged: "a merge key (<<) brings it in, and it cannot be taken out of that for one place",
-  tagged: "a tag (such as !!str) says what the value has to be",
-  "unclear-path": "the path cannot be followed in the file",
-  "too-large":
-    "the value or the file is too large, or it takes too many tries: edit it by hand, or in smaller files",
-  "no-safe-edit": "the text cannot be changed so that it says this and nothing else",
+  "shared-anchor":
+    "the value shares a YAML anchor with other fields, which would change too: edit it by hand",
+  merged:
+    "the value comes from a YAML merge key (<<) and cannot be removed in just one place: edit it by hand",
+  tagged: "a YAML tag (such as !!str) fixes the value's type: edit it by hand",
+  "unclear-path": "the field path cannot be resolved in the file: edit it by hand",
+  "too-large": "the value or the file is too large or complex: edit it by hand, or split the file",
+  "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
 };

@@ -10,6 +10,6 @@ export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
   if (all.length === 0) return [];
   const more = all.length - NAMED_MAX;
   const named = [...all.slice(0, NAMED_MAX), ...(more > 0 ? [countText(more, "more kind")] : [])];
-  const what = `may not be listed: what the stack has of ${all.length === 1 ? "it" : "them"} is not deleted when Git drops it, and keeps nothing else from being deleted`;
+  const what = `cannot be listed (permission denied): objects of ${all.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
   return [{ where: "cluster", what: `${named.join(", ")} ${what}` }];
 }

@@ -9,7 +9,7 @@ export function explainUnreadable(code: unknown, thing: Thing): string | undefin
     case "EISDIR":
       return "it is a folder";
     case "EACCES":
-      return "it may not be read";
+      return "permission denied";
     default:
       return undefined;
   }

@@ -8,7 +8,7 @@ export function nameWriter(
   if (manager === "") return "somebody";
   const others = sharedWith.join(", ");
   if (attribution === "unknown") {
-    return `somebody (in ${manager}${others === "" ? "" : `, or ${others}`})`;
+    return `somebody (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
   }
   return others === "" ? manager : `${manager} (or ${others})`;
 }

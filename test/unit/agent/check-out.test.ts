@@ -59,8 +59,8 @@ describe("all that is wrong with a revision is told at once", () => {
       "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space",
       "nameless.yaml:1:27 metadata.name is missing",
       "c2.yaml:1:1 ConfigMap/shop/c is already written at c.yaml:1:1",
-      expect.stringMatching(/^a\.yaml:1:1 ConfigMap\/shop\/a waits for itself/),
-      expect.stringMatching(/^b\.yaml:1:1 ConfigMap\/shop\/b waits for itself/),
+      expect.stringMatching(/^a\.yaml:1:1 ConfigMap\/shop\/a is in a dependency cycle/),
+      expect.stringMatching(/^b\.yaml:1:1 ConfigMap\/shop\/b is in a dependency cycle/),
       expect.stringMatching(/^c\.yaml:1:1 ConfigMap\/shop\/c: .* has the item "nonsense"/),
       "left out stray.yaml",
     ]);
@@ -136,7 +136,7 @@ describe("nothing is concluded from what a broken file may hold", () => {
     };
     expect(await problemsOf(files)).toEqual([
       "twice.yaml:1:1 ConfigMap/shop/a is already written at a.yaml:1:1",
-      expect.stringContaining("names Service/shop/web, which has no group"),
+      expect.stringContaining("refers to Service/shop/web without its API group"),
     ]);
   });
 });

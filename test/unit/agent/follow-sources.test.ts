@@ -28,7 +28,7 @@ test.each([
   {
     count: 6,
     named: 500,
-    told: [expect.stringContaining("changes of 100 of them restart nothing")],
+    told: [expect.stringContaining("changes to 100 of them do not restart pods")],
   },
 ])(
   "of the Secrets that $count workloads ask for $named are followed one by one, and the rest is said once for a revision",
@@ -38,9 +38,9 @@ test.each([
     const followed = selectSources(stack, desired).filter(({ name }) => name !== "");
     expect(followed).toHaveLength(named);
     const lints = describeUnseenSources(readSources(stack, desired, NO_KEYS));
-    expect(lints.map(({ what }) => what).filter((what) => what.includes("one by one"))).toEqual(
-      told,
-    );
+    expect(
+      lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
+    ).toEqual(told);
     expect(warnings).toEqual(told);
   },
 );

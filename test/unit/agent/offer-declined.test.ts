@@ -39,7 +39,7 @@ describe("what a person declined", () => {
     const parsed = statusDocumentSchema.parse(JSON.parse(stack.parent?.content.status ?? ""));
     expect(parsed.stacks[0]?.declined).toEqual(stack.status.declined);
     expect(renderStatus({ stacks: [stack.status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
-      `  declined: ConfigMap/shop/a: data.x ("2" by kubectl-edit) was declined in pull request 1: it is offered again once that one is opened again, or the value is another one, or the same change is made after ${until}\n`,
+      `  declined: ConfigMap/shop/a: data.x ("2" by kubectl-edit) was declined in pull request 1: it is proposed again if the pull request is reopened, or the value changes, or the same change is made after ${until}\n`,
     );
   });
 
@@ -65,7 +65,7 @@ describe("what a person declined", () => {
     );
     const lines = text.split("\n").filter((line) => line.startsWith("  declined: "));
     expect(lines).toHaveLength(11);
-    expect(lines[0]).toMatch(/data\.k0 \(gone by kubectl-edit\) .* or the value is another one$/);
+    expect(lines[0]).toMatch(/data\.k0 \(removed by kubectl-edit\) .* or the value changes$/);
     expect(lines[10]).toBe("  declined: and 2 more (use --output json to see all)");
   });
 });

@@ -48,8 +48,8 @@ describe("more than one pull request offers", () => {
     expect(world.stack.offerDesk.pullRequest).toMatchObject({ offered: 2 });
     expect([...(world.forge.offer?.files.keys() ?? [])]).toContain("a.yaml");
     const body = world.forge.pulls[0]?.body ?? "";
-    expect(body).toContain("Not in the edit: 150 more differences");
-    expect(body).not.toContain("they wait until");
+    expect(body).toContain("Not included: 150 more differences");
+    expect(body).not.toContain("they are deferred until");
   });
 
   test("the newest of those that can be adopted are, and the pull request says that there are more", async () => {
@@ -59,8 +59,8 @@ describe("more than one pull request offers", () => {
     const text = world.forge.offer?.files.get("a.yaml") ?? "";
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
-    const more = "6 more differences are older than these, or in files that were not looked at";
-    expect(world.forge.pulls[0]?.body).toContain(`${more}: they wait until`);
+    const more = "6 more differences are older than these, or in files that were not read";
+    expect(world.forge.pulls[0]?.body).toContain(`${more}: they are deferred until`);
   });
 
   test("of long values no more are offered than can be remembered: what people declined is not offered again", async () => {

@@ -43,7 +43,7 @@ describe("a forge that takes nothing", () => {
     await look(world, offered("x", { live: "3" }));
     expect(world.forge.changes).toHaveLength(2);
     expect(world.stack.refusals.get("forge")?.message).toMatch(
-      /^pull request 1 waits: somebody pushed to lockstep\/demo\/shop-adopt/,
+      /^cannot update pull request 1: branch lockstep\/demo\/shop-adopt has commits that Lockstep did not push/,
     );
   });
 
@@ -64,7 +64,9 @@ describe("a forge that takes nothing", () => {
     if (made !== undefined) again.forge.offer = { ...made, commit: "theirs", isOurs: false };
     await again.clock.pass(EVERY_MS);
     await look(again, offered("x", { live: "4" }));
-    expect(again.stack.refusals.get("forge")?.message).toMatch(/somebody pushed to lockstep/);
+    expect(again.stack.refusals.get("forge")?.message).toMatch(
+      /branch lockstep\S+ has commits that Lockstep did not push/,
+    );
   });
 
   test("merged, and then somebody pushed to its branch: the status names it no more", async () => {

@@ -31,7 +31,7 @@ describe("a pull request that a person pointed at another branch", () => {
     const { pullRequest } = world.stack.status;
     expect(pullRequest).toMatchObject({ number: 1, base: "release" });
     expect(pullRequest && explainPullRequest(pullRequest)).toMatch(
-      /^pull request 1 offers to take \d changes? into release, which is not the synced branch: it is left as it is/,
+      /^pull request 1 proposes \d changes? to release, which is not the synced branch; Lockstep will not update it/,
     );
   });
 

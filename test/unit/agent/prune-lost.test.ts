@@ -51,7 +51,7 @@ describe("a parent that was lost", () => {
     expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
     expect(fake.stack.status.inSync).toBe(true);
     expect(fake.stack.status.lints.map(({ what }) => what)).toEqual([
-      expect.stringMatching(/^Secret may not be listed: /),
+      expect.stringMatching(/^Secret cannot be listed \(permission denied\): /),
     ]);
     fake.cluster.unlistable.clear();
     await passes(fake, 6);

@@ -90,6 +90,8 @@ describe("a stack that is renamed", () => {
     store.source.commit(C_ONLY);
     const shop = await rename(store);
     expect(deletes(shop)).toEqual([]);
-    expect(shop.stack.status.orphans[0]?.reason).toContain("Git dropped 12 objects of 13 at once");
+    expect(shop.stack.status.orphans[0]?.reason).toContain(
+      "prune limit exceeded (12 objects of 13)",
+    );
   });
 });

@@ -44,7 +44,7 @@ describe("beside a stack of the config that is not open", () => {
     const { fake, billing, running } = await installBeside(A_ONLY);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
-    expect(holds(fake)).toEqual([`keep ${A}: it moves to the stack billing`]);
+    expect(holds(fake)).toEqual([`keep ${A}: it is moving to stack billing`]);
     const asked = billing.requests.length;
     for (let pass = 0; pass < 20; pass += 1) {
       running.tick();
@@ -85,7 +85,9 @@ describe("beside a stack of the config that is not open", () => {
       fake.source.commit(C_ONLY);
       await fake.clock.pass(10_000);
       expect(deletes(fake)).toEqual([]);
-      expect(holds(fake)).toEqual([expect.stringMatching(/^hold .*moves to the stack billing/)]);
+      expect(holds(fake)).toEqual([
+        expect.stringMatching(/^hold .*may be moving to stack billing/),
+      ]);
       const asked = billing.requests.filter((line) => line === "tip").length;
       await fake.clock.pass(300_000);
       expect(billing.requests.filter((line) => line === "tip").length - asked).toBe(10);
@@ -180,7 +182,7 @@ describe("beside a stack of the config that is open", () => {
     shop.source.commit(C_ONLY);
     await shop.clock.pass(10_000);
     expect(holds(shop)).toEqual([
-      `hold ${A}: waits for ${USER}: Git says that it depends on it (annotation:lockstep.dev/after)`,
+      `hold ${A}: waits for ${USER}, which depends on it in Git (annotation:lockstep.dev/after)`,
     ]);
     const before = passes();
     const asked = billing.source.requests.length;
@@ -217,7 +219,7 @@ describe("beside a stack of the config that is open", () => {
     await shop.clock.pass(20_000);
     shop.source.commit({ "c.yaml": configMapText("c", "2") });
     await shop.clock.pass(20_000);
-    expect(holds(shop)).toEqual([expect.stringMatching(/^hold .*moves to the stack billing/)]);
+    expect(holds(shop)).toEqual([expect.stringMatching(/^hold .*may be moving to stack billing/)]);
     expect(shop.stack.status.refusals).toEqual([]);
     expect(shop.cluster.writes().filter((line) => line === "apply ConfigMap/shop/c")).toHaveLength(
       2,

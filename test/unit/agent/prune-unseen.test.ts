@@ -125,7 +125,7 @@ describe("what was written and no watch shows yet", () => {
     expect(emptyKinds(fake.stack.view, () => true)).not.toContain("Secret");
     await move(fake, C_ONLY);
     expect(deletes(fake)).toEqual([`delete ${SECRET}`]);
-    expect(holds(fake)).toContain(`hold ${A}: waits for ${SECRET}: it goes first`);
+    expect(holds(fake)).toContain(`hold ${A}: waits for ${SECRET}, which must be pruned first`);
     expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.catchUp();
     fake.cluster.put(AGGREGATED);

@@ -63,7 +63,7 @@ test("who has an object skipped is told once, and that it is over", async () => 
   mark("{ lockstep.dev/skip-reconciliation: null }");
   expect([skipped, still, await newsOf(fake)]).toEqual([
     [
-      "a: Skipped: nothing of it is written (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
+      "a: Skipped: no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ],
     [],
     ["a: Resumed: it is no longer skipped"],

@@ -180,7 +180,7 @@ describe("a tip that does not follow what is in force", () => {
   test.each([
     { relation: "ancestor", says: [] },
     { relation: "unknown", says: [] },
-    { relation: "descendant", says: ["the branch was set back"] },
+    { relation: "descendant", says: ["the branch was reset to an earlier commit"] },
     { relation: "diverged", says: ["the branch's history was rewritten"] },
   ] as const)("$relation → $says", async ({ relation, says }) => {
     const fake = openFakeStack();
@@ -193,7 +193,9 @@ describe("a tip that does not follow what is in force", () => {
     const [next, last] = [shortly(better), shortly(good)];
     expect(state(fake)).toBe(next);
     expect(fake.warnings).toEqual(
-      says.map((text) => `commit ${next} does not follow ${last}, which was in force: ${text}`),
+      says.map(
+        (text) => `commit ${next} is not a descendant of the previous revision ${last}: ${text}`,
+      ),
     );
   });
 
@@ -204,7 +206,7 @@ describe("a tip that does not follow what is in force", () => {
     await pass(fake);
     expect(fake.warnings).toEqual([
       expect.stringMatching(
-        /does not follow .*: the repository does not have that one, its history/,
+        /is not a descendant of .*: the previous revision is not in the repository; the history/,
       ),
     ]);
   });
@@ -242,7 +244,7 @@ describe("a tip that does not follow what is in force", () => {
     };
     await pass(fake);
     await pass(fake);
-    expect(fake.warnings.filter((text) => text.includes("does not follow")).length).toBe(1);
+    expect(fake.warnings.filter((text) => text.includes("is not a descendant of")).length).toBe(1);
   });
 });
 

@@ -35,7 +35,7 @@ test("somebody who writes against every revert is answered five times at once, t
   ]);
   const told = fake.cluster.events.filter(({ reason }) => reason === "Contested");
   expect(told.map(({ isSeries }) => isSeries)).toEqual([true, true, true, true]);
-  expect(told.at(-1)?.note).toBe("rival took data.x 8 times: reverts go on, more slowly");
+  expect(told.at(-1)?.note).toBe("rival changed data.x 8 times: further reverts are rate-limited");
   // Each revert and each taking is news of the status, and no more than that is written.
   expect(countOf("lockstep-shop") - before.parent).toBeLessThanOrEqual(3 * 8);
 

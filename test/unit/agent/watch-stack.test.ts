@@ -22,9 +22,9 @@ describe("whose Lease it is", () => {
     await fake.clock.pass(10_000);
     expect(running.holders).toEqual(["other", "third", "none"]);
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([
-      "another agent holds the stack's Lease: this one only watches, and takes over when that one ends",
-      "another agent holds the stack's Lease: this one only watches, and takes over when that one ends",
-      "the stack's Lease is free: this agent takes over",
+      "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
+      "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
+      "acquired the stack's Lease; this agent is now the leader",
     ]);
   });
 

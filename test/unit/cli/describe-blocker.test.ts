@@ -22,8 +22,8 @@ describe("each reason in words", () => {
     [
       "VersionUnknown",
       "9.1.0",
-      "latest is no version",
-      "the version that it runs is not known: latest is no version, 9.1.0 wanted",
+      "latest is not a valid version",
+      "the version that it runs is not known: latest is not a valid version, 9.1.0 wanted",
     ],
     [
       "VersionUnknown",
@@ -40,22 +40,17 @@ describe("each reason in words", () => {
       "VersionUnsatisfiable",
       "9.1.0",
       "8.19.2",
-      "Git gives it 8.19.2 and this needs 9.1.0, so only another commit can help",
+      "Git declares 8.19.2 for it, but 9.1.0 is required; change one of the versions in Git",
     ],
     [
       "StatusBehindPods",
       "9.1.0",
-      "status says 8.19.2, its pods are above",
-      "its status is behind its pods: status says 8.19.2, its pods are above, 9.1.0 wanted",
+      "status reports 8.19.2, but its pods run a newer version",
+      "its status is behind its pods: status reports 8.19.2, but its pods run a newer version, 9.1.0 wanted",
     ],
-    [
-      "ExternalUnreachable",
-      "9.1.0",
-      "time-out",
-      "it is outside the cluster and does not answer: time-out",
-    ],
-    ["Stalled", "ready", "CrashLoopBackOff", "it makes no progress: CrashLoopBackOff"],
-    ["Cycle", "", "", "each of the two waits for the other"],
+    ["ExternalUnreachable", "9.1.0", "time-out", "the external target is unavailable: time-out"],
+    ["Stalled", "ready", "CrashLoopBackOff", "it is making no progress: CrashLoopBackOff"],
+    ["Cycle", "", "", "the two are in a dependency cycle"],
     ["Unreadable", "", "forbidden", "it could not be read: forbidden"],
     [
       "NotServed",
@@ -63,8 +58,8 @@ describe("each reason in words", () => {
       "the cluster does not serve this kind yet",
       "the cluster does not serve this kind yet",
     ],
-    ["Refused", "applied", "quota", "it was refused: quota"],
-    ["SomethingNew", "", "a detail", "its gate is shut: a detail"],
+    ["Refused", "applied", "quota", "it was rejected: quota"],
+    ["SomethingNew", "", "a detail", "its gate is closed: a detail"],
   ] as const)("%s, wants %j, has %j → %s", (...[reason, want, have, words]) => {
     const blocker = blockerStatus("Deployment/shop/db", { reason, want, have });
     expect(describeBlocker(blocker, view)).toBe(
@@ -80,7 +75,7 @@ describe("each reason in words", () => {
       want,
     });
     expect(describeBlocker(blocker, view)).toBe(
-      "belongs to billing; what helps is lockstep.dev/take-over: billing in Git (OwnedByOther, for 3m)",
+      "belongs to billing; managing it here requires lockstep.dev/take-over: billing in Git (OwnedByOther, for 3m)",
     );
   });
 

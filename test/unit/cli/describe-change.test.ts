@@ -8,11 +8,11 @@ const rows: readonly (readonly [WrittenDrift, string])[] = [
   [{}, "kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted"],
   [
     { class: "added", path: "/data/x", live: "1", at: "", action: "observed", mode: "observe" },
-    'kubectl-edit added data.x: "1": left as it is (mode observe)',
+    'kubectl-edit added data.x: "1": left unchanged (mode observe)',
   ],
   [
     { action: "observed", mode: "create-only" },
-    "kubectl-edit changed spec.replicas from 3 to 5, 2m ago: left as it is (mode create-only)",
+    "kubectl-edit changed spec.replicas from 3 to 5, 2m ago: left unchanged (mode create-only)",
   ],
   [
     {
@@ -43,19 +43,19 @@ const rows: readonly (readonly [WrittenDrift, string])[] = [
   ],
   [
     { class: "legacy", action: "skipped" },
-    "kubectl-edit still owns spec.replicas from earlier, 2m ago: left as it is (skipped)",
+    "kubectl-edit still owns spec.replicas from an earlier write, 2m ago: left unchanged (skipped)",
   ],
   [
     { class: "coowned", path: "", action: "observed" },
-    "kubectl-edit owns fields of it too, 2m ago: left as it is",
+    "kubectl-edit owns some of its fields too, 2m ago: left unchanged",
   ],
   [
     { class: "legacy", path: "", manager: "", attribution: "unknown", at: "" },
-    "somebody took it out of our ownership: reverted",
+    "somebody removed Lockstep's field ownership: reverted",
   ],
   [
     { live: "x".repeat(100), action: "contested", at: ago(90_000) },
-    `kubectl-edit changed spec.replicas from 3 to "${"x".repeat(59)}…, 1d ago: reverted again and again; somebody fights for it`,
+    `kubectl-edit changed spec.replicas from 3 to "${"x".repeat(59)}…, 1d ago: reverted repeatedly; another client keeps changing it`,
   ],
   [{ class: "new", action: "other" }, "new spec.replicas by kubectl-edit, 2m ago: other"],
 ];
@@ -68,7 +68,7 @@ test.each(rows)("%j → %s", (written, words) => {
 test.each([
   ["reverted", "would be reverted"],
   ["contested", "would be reverted after a backoff; the field is contested"],
-  ["observed", "left as it is"],
+  ["observed", "left unchanged"],
 ])("planned, %s → %s", (action, words) => {
   const drift = driftStatus("A/b", { action, at: "" });
   expect(describeChange(drift, { ...view, tense: "planned" })).toBe(

@@ -21,7 +21,7 @@ test.each<Row>([
     title: "one is new",
     from: [],
     to: [orphan("a", "keep", "pruning is off")],
-    told: ["orphan: ConfigMap/shop/a: no longer in Git, stays: pruning is off"],
+    told: ["orphan: ConfigMap/shop/a: no longer in Git, kept: pruning is off"],
   },
   {
     title: "some are held for one reason, of which one was known",

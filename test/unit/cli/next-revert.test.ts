@@ -14,7 +14,7 @@ const FIGHT: FightStatus = {
   state: "contested",
 };
 
-const TOLD = "painter took data.x 7 times: reverts go on, more slowly, last 1m ago";
+const TOLD = "painter changed data.x 7 times: further reverts are rate-limited, last 1m ago";
 
 /** What the status says of a fight. */
 function told(fight: FightStatus): string {

@@ -36,8 +36,8 @@ const stack = stackStatus({
 });
 
 const whole = [
-  "shop: stalled at 1a2b3c4, Deployment/shop/api makes no progress",
-  "  error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or free a part of it; it is tried again",
+  "shop: stalled at 1a2b3c4, Deployment/shop/api is making no progress",
+  "  error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or reduce usage; will retry",
   "  tier 0 ████████████████████ 1 of 1 ready",
   "  tier 1 ██████████░░░░░░░░░░ 1 of 2 ready, 1 rolling out",
   "  tier 2 ██████░░░░░░░░░░░░░░ 1 of 3 ready, 1 held, 1 stalled",

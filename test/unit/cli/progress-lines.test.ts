@@ -144,7 +144,7 @@ describe("at the start", () => {
   test("a stack that is off takes no commit, and is not in sync", () => {
     const objects = [objectStatus(DB, { phase: "Skipped", action: "skip", mode: "off" })];
     expect(lines(undefined, stackStatus({ inSync: true, objects }))).toEqual([
-      "shop: off (mode: off in the configuration), nothing of it is looked at or written",
+      "shop: off (mode: off in the configuration), not checked or synced",
     ]);
   });
 
@@ -192,7 +192,7 @@ describe("one change, one line", () => {
       from: stackStatus({ inSync: false, problems: [problem] }),
       to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
       told: [
-        "error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or free a part of it; it is tried again",
+        "error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or reduce usage; will retry",
       ],
     },
     {

@@ -30,12 +30,12 @@ test.each([
       "shop: what a sync of 1a2b3c4 would do in enforce mode; mode: observe applies none of it",
       "  tier 0",
       "    would create Deployment/shop/web: observed, not written",
-      "  drift: Deployment/shop/web: kubectl-edit deleted it, 2m ago: left as it is",
+      "  drift: Deployment/shop/web: kubectl-edit deleted it, 2m ago: left unchanged",
       "  1 to create (observed only); nothing was written",
     ],
   },
   {
-    title: "an observed object that a person asks to revert once",
+    title: "an observed object that a person requested a revert of once",
     stack: stackStatus({
       inSync: false,
       objects: [
@@ -51,7 +51,7 @@ test.each([
       "shop: what a sync of 1a2b3c4 would do",
       "  tier 0",
       "    would revert Deployment/shop/web",
-      "      mode observe (of its kind): it is only reported, nothing of it is written",
+      "      mode observe (set for its kind): drift is reported, but no changes are applied",
       "  1 to revert; nothing was written",
     ],
   },

@@ -83,7 +83,7 @@ test("all that a sync would do: take-overs first, then by tier, then the counts"
     would revert Deployment/shop/web
     would restart Deployment/shop/api
     would leave Deployment/shop/once
-      mode create-only (of its kind): it is made when it is missing and never changed
+      mode create-only (set for its kind): it is created if missing and never updated
       RestartDue: its pods are not restarted
   tier 2
     would hold Kibana/elastic/main (runs 8.19.2, Git says 9.1.0)
@@ -92,7 +92,7 @@ test("all that a sync would do: take-overs first, then by tier, then the counts"
     would skip Secret/shop/other
     would recreate Service/shop/web
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: would be reverted
-  orphan: ConfigMap/shop/gone: no longer in Git, stays: pruning is off
+  orphan: ConfigMap/shop/gone: no longer in Git, kept: pruning is off
   lint: b.yaml:2:1: status is not sent
   1 to take over, 2 to create, 1 to change, 2 to recreate, 1 to revert, 1 to restart, 1 to delete, 2 to hold, 1 to leave, 1 skipped, 1 unchanged; nothing was written
 `,
@@ -176,7 +176,7 @@ test.each([
     }),
     lines: [
       "shop: no plan, because the cluster or the repository could not be read",
-      "  error: no answer (unreachable); check the address and the network; it is tried again",
+      "  error: no answer (unreachable); check the address and the network; will retry",
       "  no plan; nothing was written",
     ],
   },
@@ -189,7 +189,7 @@ test.each([
     }),
     lines: [
       "shop: what a sync of 1a2b3c4 would do",
-      "  error: no answer (unreachable); check the address and the network; it is tried again",
+      "  error: no answer (unreachable); check the address and the network; will retry",
       "  1 unchanged; nothing was written",
     ],
   },
@@ -205,7 +205,9 @@ test.each([
           conditions: [{ type: "Skipped", since: "", message: "nothing of it is written" }],
         }),
         objectStatus("ConfigMap/shop/b", {
-          conditions: [{ type: "RevertRequested", since: "", message: "nothing differs" }],
+          conditions: [
+            { type: "RevertRequested", since: "", message: "there is no drift to revert" },
+          ],
         }),
       ],
     }),
@@ -213,11 +215,11 @@ test.each([
       "shop: what a sync of 1a2b3c4 would do",
       "  tier 0",
       "    would change Deployment/shop/web: observed, not written",
-      "      mode observe (by its annotation): it is only reported, nothing of it is written",
+      "      mode observe (set by annotation): drift is reported, but no changes are applied",
       "    would skip ConfigMap/shop/a",
       "      Skipped: nothing of it is written",
       "    would acknowledge ConfigMap/shop/b",
-      "      RevertRequested: nothing differs",
+      "      RevertRequested: there is no drift to revert",
       "  1 to change (observed only), 1 to acknowledge, 1 skipped; nothing was written",
     ],
   },
@@ -242,7 +244,7 @@ test("what a sync would only give up", () => {
   const lines = text(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
   expect(lines.slice(2, 5)).toEqual([
     "    would release Deployment/shop/web",
-    "      spec.replicas left to others from now on",
+    "      spec.replicas released to other field managers",
     "  1 to release; nothing was written",
   ]);
 });

@@ -29,7 +29,7 @@ describe("a refusal in one sentence with what to do", () => {
       "",
       "unreachable",
       "no answer from https://git.example",
-      "no answer from https://git.example (unreachable); check the address and the network; it is tried again",
+      "no answer from https://git.example (unreachable); check the address and the network; will retry",
     ],
     [
       "",
@@ -42,7 +42,7 @@ describe("a refusal in one sentence with what to do", () => {
       "ConfigMap/shop/a",
       "forbidden",
       "ConfigMap/shop/a: may not patch",
-      "ConfigMap/shop/a: may not patch (forbidden); give the account this permission",
+      "ConfigMap/shop/a: may not patch (forbidden); grant the account this permission",
     ],
     [
       "ConfigMap/shop/a",

@@ -29,7 +29,7 @@ describe("the sentence about a stack", () => {
   test.each([
     [stackStatus({ objects: [objectStatus(WEB)] }), "in sync at 1a2b3c4 (1 object)"],
     [stackStatus(), "in sync at 1a2b3c4 (0 objects)"],
-    [stackStatus({ revision: "", inSync: false }), "nothing is in force yet"],
+    [stackStatus({ revision: "", inSync: false }), "no active revision yet"],
     [
       stackStatus({ objects: [objectStatus(WEB), applying] }),
       "1a2b3c4 is rolling out, 1 of 2 objects ready",
@@ -40,31 +40,31 @@ describe("the sentence about a stack", () => {
     ],
     [
       stackStatus({ objects: [held, stalled] }),
-      "stalled at 1a2b3c4, Deployment/shop/web makes no progress",
+      "stalled at 1a2b3c4, Deployment/shop/web is making no progress",
     ],
     [
       stackStatus({ objects: [stalled, { ...stalled, id: "A/b" }, { ...stalled, id: "A/c" }] }),
-      "stalled at 1a2b3c4, Deployment/shop/web and 2 more make no progress",
+      "stalled at 1a2b3c4, Deployment/shop/web and 2 more are making no progress",
     ],
     [
       stackStatus({ inSync: false, problems: [problem, problem], tip: "5d6e7f8a9b" }),
-      "5d6e7f8 is not applied, it has 2 problems; 1a2b3c4 stays in force",
+      "5d6e7f8 is not applied, it has 2 validation errors; the active revision is still 1a2b3c4",
     ],
     [
       stackStatus({ inSync: false, problems: [problem], revision: "", tip: "5d6e7f8a9b" }),
-      "5d6e7f8 is not applied, it has 1 problem; nothing is in force yet",
+      "5d6e7f8 is not applied, it has 1 validation error; no active revision yet",
     ],
     [
       stackStatus({ inSync: false, problems: [problem], refusals: [refusal, refusal] }),
-      "1a2b3c4 is in force with 2 refusals and 1 problem",
+      "1a2b3c4 is active with 2 errors and 1 validation error",
     ],
     [
       stackStatus({ objects: [stalled], refusals: [{ ...refusal, id: "" }] }),
-      "the cluster, the repository or its forge refused (forbidden); 1a2b3c4 is in force",
+      "a request to the cluster, repository or forge failed (forbidden); the active revision is 1a2b3c4",
     ],
     [
       stackStatus({ revision: "", refusals: [{ ...refusal, id: "" }] }),
-      "the cluster, the repository or its forge refused (forbidden)",
+      "a request to the cluster, repository or forge failed (forbidden)",
     ],
     [
       stackStatus({
@@ -75,12 +75,12 @@ describe("the sentence about a stack", () => {
           driftStatus(WEB, { class: "coowned", action: "observed" }),
         ],
       }),
-      "out of sync at 1a2b3c4 with 1 open difference",
+      "out of sync at 1a2b3c4 with 1 unresolved difference",
     ],
     [stackStatus({ inSync: false }), "out of sync at 1a2b3c4"],
     [
       stackStatus({ inSync: true, objects: [skipped, { ...skipped, id: "A/b" }] }),
-      "off (mode: off in the configuration), nothing of it is looked at or written",
+      "off (mode: off in the configuration), not checked or synced",
     ],
     [
       stackStatus({ inSync: true, objects: [skipped, objectStatus("A/b")] }),
@@ -99,7 +99,7 @@ test("what was refused is said once, at the top; beside the object stands only i
     objects: [objectStatus(WEB, stalled), objectStatus("Service/shop/web")],
     refusals: [{ id: WEB, code: "invalid", message }],
   });
-  expect(text(stack)).toBe(`shop: stalled at 1a2b3c4, Deployment/shop/web makes no progress
+  expect(text(stack)).toBe(`shop: stalled at 1a2b3c4, Deployment/shop/web is making no progress
   error: Deployment.apps/shop/web: spec.replicas: Invalid value: -1 (invalid); correct the manifest
   tier 0
     Deployment/shop/web  Stalled
@@ -150,8 +150,8 @@ test("everything about a stack, the worst first", () => {
     refusals: [{ id: WEB, code: "forbidden", message: `${WEB}: may not patch` }],
   });
   expect(text(stack, stackStatus({ name: "logs" }))).toBe(
-    `shop: stalled at 1a2b3c4, Deployment/shop/web makes no progress
-  error: Deployment.apps/shop/web: may not patch (forbidden); give the account this permission
+    `shop: stalled at 1a2b3c4, Deployment/shop/web is making no progress
+  error: Deployment.apps/shop/web: may not patch (forbidden); grant the account this permission
   invalid: a.yaml:1:1: waits for itself; expected no cycle
   cycle: A/x → B/y → A/x
   tier 0
@@ -161,14 +161,14 @@ test("everything about a stack, the worst first", () => {
   tier 2
     Kibana/elastic/main         Held         runs 8.19.2, Git says 9.1.0
       waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 3m)
-      waits for Deployment/shop/web: it makes no progress (Stalled, for 10s)
+      waits for Deployment/shop/web: it is making no progress (Stalled, for 10s)
       Drifted for 1m: spec.count is taken
     Deployment/shop/web         Stalled      Git says 2.0.0
       pod web-1: ImagePullBackOff: no such image
   tier 3
     Job/shop/init               Done         1.0.0
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted
-  orphan: ConfigMap/shop/old: no longer in Git, stays: pruning is off
+  orphan: ConfigMap/shop/old: no longer in Git, kept: pruning is off
   orphan: ConfigMap/shop/older: no longer in Git, deleted
   lint: b.yaml:2:1: status is not sent
 
@@ -231,7 +231,7 @@ test("colours follow the phase", () => {
   const objects = [objectStatus("A/ready"), objectStatus("A/held", { phase: "Stalled" })];
   expect(renderStatus({ stacks: [stackStatus({ objects })] }, { nowMs: NOW_MS, palette })).toBe(
     [
-      "\u001B[1mshop\u001B[0m: \u001B[31mstalled at 1a2b3c4, A/held makes no progress\u001B[0m",
+      "\u001B[1mshop\u001B[0m: \u001B[31mstalled at 1a2b3c4, A/held is making no progress\u001B[0m",
       "  tier 0",
       "    A/ready  \u001B[32mReady\u001B[0m",
       "    A/held   \u001B[31mStalled\u001B[0m",

@@ -81,7 +81,7 @@ test("a watcher says in a pipe once who holds the stack, and nothing of what tha
   progress.show({ ...calm, drift: [drift] }, "host\u001B[2J_1");
   const [line = "", ...more] = progress.written();
   expect(line).toMatch(
-    /^shop: another agent \(host.*_1\) holds the stack's Lease: this one only watches, and takes over when that one ends$/,
+    /^shop: another agent \(host.*_1\) holds the stack's Lease: this agent is on standby and takes over when the leader stops$/,
   );
   expect([line.includes("\u001B"), more]).toEqual([false, []]);
   progress.show(calm);

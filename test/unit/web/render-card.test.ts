@@ -29,24 +29,24 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
       phase: "Skipped",
       mode: "observe",
       modeFrom: "kind",
-      conditions: [{ type: "Skipped", since: "", message: "nothing of it is written" }],
+      conditions: [{ type: "Skipped", since: "", message: "no changes are applied" }],
     },
     [
       "ready",
       "web Skipped Deployment in shop",
-      "mode observe (of its kind): it is only reported, nothing of it is written",
-      "Skipped: nothing of it is written",
+      "mode observe (set for its kind): drift is reported, but no changes are applied",
+      "Skipped: no changes are applied",
     ],
   ],
   [
     {
       phase: "DelayingChanges",
-      blockers: [blockerStatus(DB, { note: "its mode observe leaves it as it is" })],
+      blockers: [blockerStatus(DB, { note: "it is not updated in mode observe" })],
     },
     [
       "held",
       "web Held Deployment in shop",
-      "waits for StatefulSet/shop/db: it runs 8.19.2, 9.1.0 wanted; its mode observe leaves it as it is VersionBehind · 3m",
+      "waits for StatefulSet/shop/db: it runs 8.19.2, 9.1.0 wanted; it is not updated in mode observe VersionBehind · 3m",
     ],
   ],
   [{ phase: "Pending" }, ["moving", "web Pending Deployment in shop"]],
@@ -88,7 +88,7 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
     [
       "held",
       "web Pending Deployment in shop",
-      "belongs to helm; what helps is take-over OwnedByOther · 3m",
+      "belongs to helm; managing it here requires take-over OwnedByOther · 3m",
     ],
   ],
   [

@@ -78,7 +78,7 @@ test("every stack without objects says what to do", () => {
 test("what is to mend comes first, in the words of the terminal", () => {
   expect(lines(stalledPage(), "faults")).toEqual([
     "3 errors to fix",
-    'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); give the account this permission',
+    'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); grant the account this permission',
     "Invalid elastic/beat.yaml:9:3: unknown key replica; did you mean replicas?",
     "Cycle Agent/elastic/fleet waits for Beat/elastic/logs waits for Agent/elastic/fleet",
   ]);
@@ -164,7 +164,7 @@ test("drift says who, what, when, how sure that is, and what was done", () => {
     'Deployment/elastic/web: argocd changed spec.strategy.type from "Recreate" to "RollingUpdate"',
     "ignored by a rule 1d ago Update according to managedFields",
     "restarted 1 consumer because Secret/elastic/users changed, 3m ago: Deployment/elastic/web",
-    "ConfigMap/elastic/old-settings: no longer in Git, stays: pruning is not built yet",
+    "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is not built yet",
     "elastic/web.yaml:12:5 the autoscaler of this Deployment owns replicas; leave them out",
   ]);
 });
@@ -217,7 +217,7 @@ describe("what was reverted", () => {
 test("a fight names the opponents, and how reverts go on", () => {
   expect(lines(fightPage(), "entries").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
-    "Contested: reverts go on, more slowly last 12s ago first 8m ago",
+    "Contested: further reverts are rate-limited last 12s ago first 8m ago",
   ]);
   const told = { id: "ConfigMap/shop/a", count: 3, first: ago(480), last: ago(12) };
   const fights = [
@@ -227,9 +227,9 @@ test("a fight names the opponents, and how reverts go on", () => {
   ];
   expect(lines(shop({ fights }), "entries")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
-    "Contested: its reverts are stopped until it is left alone last 12s ago first 8m ago",
+    "Contested: reverts are paused until the changes stop last 12s ago first 8m ago",
     "ConfigMap/shop/a: an unknown manager changed the whole object 3 times",
-    "Contested: reverts go on, more slowly next revert 2026-01-01T00:00:00Z last 12s ago first 8m ago",
+    "Contested: further reverts are rate-limited next revert 2026-01-01T00:00:00Z last 12s ago first 8m ago",
     "ConfigMap/shop/a: k9s changed data.x 3 times",
     "not contested now last 12s ago first 8m ago",
   ]);

@@ -102,10 +102,10 @@ describe("O13: cycles are named with their origins, and only their members are r
   test("each member's problem names its cycles, with the file", () => {
     const problems = [...graphOf(chain("a: b; b: a c; c: b")).refused.values()].flat();
     expect(problems.map(({ where, what }) => `${where} ${plain(what)}`)).toEqual([
-      "stack.yaml:1:1 a waits for itself: a → b (after) → a (after)",
-      "stack.yaml:1:1 b waits for itself: a → b (after) → a (after)",
-      "stack.yaml:1:1 b waits for itself: b → c (after) → b (after)",
-      "stack.yaml:1:1 c waits for itself: b → c (after) → b (after)",
+      "stack.yaml:1:1 a is in a dependency cycle: a → b (after) → a (after)",
+      "stack.yaml:1:1 b is in a dependency cycle: a → b (after) → a (after)",
+      "stack.yaml:1:1 b is in a dependency cycle: b → c (after) → b (after)",
+      "stack.yaml:1:1 c is in a dependency cycle: b → c (after) → b (after)",
     ]);
   });
 
@@ -217,7 +217,7 @@ describe("O14: a user's edge against others", () => {
     expect(graph.lints).toEqual([
       {
         where: "stack.yaml:1:1",
-        what: "ConfigMap/n/a: lockstep.dev/after switches off an edge to ConfigMap/n/b that is not there",
+        what: "ConfigMap/n/a: lockstep.dev/after disables a dependency on ConfigMap/n/b, but there is no such dependency",
       },
     ]);
   });
@@ -227,9 +227,9 @@ describe("buildGraph, annotations that cannot be read", () => {
   test.each([
     [
       "db",
-      'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] has the item "db", which begins with no id',
+      'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] has the item "db", which does not start with an object ID',
     ],
-    [7, 'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] is not text'],
+    [7, 'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] is not a string'],
   ])("%s refuses the object", (value, what) => {
     const graph = graphOf([
       manifest("ConfigMap/n/a", { annotations: { "lockstep.dev/after": value } }),
@@ -247,7 +247,7 @@ describe("buildGraph, annotations that cannot be read", () => {
     expect(
       [...refused.values()].flat().map(({ what, expected }) => `${what}; ${expected}`),
     ).toEqual([
-      'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] names Deployment/n/db, which has no group; Deployment.apps/n/db',
+      'ConfigMap/n/a: metadata.annotations["lockstep.dev/after"] refers to Deployment/n/db without its API group; Deployment.apps/n/db',
     ]);
   });
 

@@ -72,17 +72,17 @@ describe("findAssociationEdges, targets", () => {
 
 describe("O2: references that break the rules make no edge and name the path", () => {
   const rows = parseTable(`
-    {elasticsearchRef: {name: es, secretName: s}}          | spec.elasticsearchRef.secretName stands beside name
-    {elasticsearchRef: {secretName: s, namespace: n}}      | spec.elasticsearchRef.namespace stands beside secretName
-    {elasticsearchRef: {secretName: s, serviceName: x}}    | spec.elasticsearchRef.serviceName stands beside secretName
+    {elasticsearchRef: {name: es, secretName: s}}          | spec.elasticsearchRef.secretName is set together with name
+    {elasticsearchRef: {secretName: s, namespace: n}}      | spec.elasticsearchRef.namespace is set together with secretName
+    {elasticsearchRef: {secretName: s, serviceName: x}}    | spec.elasticsearchRef.serviceName is set together with secretName
     {elasticsearchRef: {serviceName: x}}                   | spec.elasticsearchRef.serviceName is set without name
     {elasticsearchRef: {namespace: n}}                     | spec.elasticsearchRef.namespace is set without name
     {elasticsearchRef: {clientCertificateSecretName: c}}   | spec.elasticsearchRef.clientCertificateSecretName is set without name
     {elasticsearchRef: {secretName: s, clientCertificateSecretName: c}} | spec.elasticsearchRef.clientCertificateSecretName is set without name
-    {elasticsearchRef: {name: es, secretName: s, namespace: n}} | spec.elasticsearchRef.secretName stands beside name, spec.elasticsearchRef.namespace stands beside secretName
+    {elasticsearchRef: {name: es, secretName: s, namespace: n}} | spec.elasticsearchRef.secretName is set together with name, spec.elasticsearchRef.namespace is set together with secretName
     {elasticsearchRef: es}                                 | spec.elasticsearchRef is not a reference
     {elasticsearchRef: [{name: es}]}                       | spec.elasticsearchRef is not a reference
-    {elasticsearchRef: {name: 5}}                          | spec.elasticsearchRef.name is not text
+    {elasticsearchRef: {name: 5}}                          | spec.elasticsearchRef.name is not a string
     {packageRegistryRef: {secretName: s}}                  | spec.packageRegistryRef.secretName is not a field of this reference
     {monitoring: {logs: {elasticsearchRefs: {name: es}}}}  | spec.monitoring.logs.elasticsearchRefs is not a list
     {monitoring: {logs: {elasticsearchRefs: [{}, {namespace: n}]}}} | spec.monitoring.logs.elasticsearchRefs[1].namespace is set without name

@@ -41,12 +41,12 @@ describe("B12: config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     /Namespace/n                                     | Namespace/n [rolled-out]
     /Namespace/n , apps/namespaces/shop/Deployment/db | Deployment.apps/shop/db [rolled-out], Namespace/n [rolled-out]
     /namespaces/n/ConfigMap/a                        |
-    /Namespace/n,/Namespace/n                        | Namespace/n [rolled-out], ! names Namespace/n twice
-    Deployment/db                                    | ! has the item "Deployment/db", which is no reference
-    apps/namespace/shop/Deployment/db                | ! has the item "apps/namespace/shop/Deployment/db", which is no reference
-    apps/namespaces//Deployment/db                   | ! has the item "apps/namespaces//Deployment/db", which is no reference
-    apps/namespaces/shop/Deployment/                 | ! has the item "apps/namespaces/shop/Deployment/", which is no reference
-    /Namespace/n,                                    | Namespace/n [rolled-out], ! has the item "", which is no reference
+    /Namespace/n,/Namespace/n                        | Namespace/n [rolled-out], ! lists Namespace/n twice
+    Deployment/db                                    | ! has the item "Deployment/db", which is not a valid reference
+    apps/namespace/shop/Deployment/db                | ! has the item "apps/namespace/shop/Deployment/db", which is not a valid reference
+    apps/namespaces//Deployment/db                   | ! has the item "apps/namespaces//Deployment/db", which is not a valid reference
+    apps/namespaces/shop/Deployment/                 | ! has the item "apps/namespaces/shop/Deployment/", which is not a valid reference
+    /Namespace/n,                                    | Namespace/n [rolled-out], ! has the item "", which is not a valid reference
   `);
   test.each(rows)("%s → %s", (value, want) => {
     const graph = graphOf([config("a", { [DEPENDS_ON]: value ?? "" })]);
@@ -140,7 +140,7 @@ describe("B12: argocd.argoproj.io/sync-wave", () => {
     const graph = graphOf([...first, ...second]);
     expect([graph.edges.length, graph.refused.size]).toEqual([0, 320]);
     expect(problems(graph)).toContain(
-      `metadata.annotations["${WAVE}"] makes more than 100000 edges in this stack`,
+      `metadata.annotations["${WAVE}"] creates more than 100000 dependencies in this stack`,
     );
   });
 });
@@ -177,7 +177,7 @@ describe("B12: kapp.k14s.io/change-group and change-rule", () => {
       `ConfigMap/n/a → ConfigMap/n/db [rolled-out] annotation:${RULE}.x`,
     ]);
     expect(graph.lints.map(({ what }) => what)).toEqual([
-      `ConfigMap/n/a: ${RULE}.y names the group none, in which no other object is`,
+      `ConfigMap/n/a: ${RULE}.y refers to the group none, which contains no other object`,
     ]);
   });
 

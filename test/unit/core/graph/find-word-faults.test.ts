@@ -9,7 +9,8 @@ function faults(key: string, value: string | boolean | null): readonly string[] 
     .map(({ where, what, expected }) => `${where}: ${what}; expected ${expected}`);
 }
 
-const MODES = 'one of enforce, observe, create-only, off; YAML takes off without quotes for "no"';
+const MODES =
+  'one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise';
 
 describe("A6: an annotation of a fixed vocabulary", () => {
   test.each<[string, string | boolean, string]>([
@@ -18,10 +19,10 @@ describe("A6: an annotation of a fixed vocabulary", () => {
     [
       "restart",
       "Off",
-      'is "Off"; did you mean off?; expected one of on, off; YAML takes off without quotes for "no"',
+      'is "Off"; did you mean off?; expected one of on, off; quote "off", because YAML reads it as false otherwise',
     ],
     ["recreate", "alowed", 'is "alowed"; did you mean allowed?; expected allowed, or none'],
-    ["recreate", true, "is not text; expected allowed, or none"],
+    ["recreate", true, "is not a string; expected allowed, or none"],
     ["prune", "disable", 'is "disable"; did you mean disabled?; expected disabled, or none'],
     ["prune", "", 'is ""; expected disabled, or none'],
     [
@@ -29,7 +30,7 @@ describe("A6: an annotation of a fixed vocabulary", () => {
       "the shop",
       'is "the shop"; expected the name of the stack that owns the object now',
     ],
-    ["take-over", true, "is not text; expected the name of the stack that owns the object now"],
+    ["take-over", true, "is not a string; expected the name of the stack that owns the object now"],
   ])("%s: %s", (key, value, text) => {
     const name = `lockstep.dev/${key}`;
     expect(faults(name, value)).toEqual([
@@ -69,7 +70,7 @@ describe("what was most likely meant by an item of lockstep.dev/after", () => {
     ]);
     expect([lints.map(({ what }) => what), refused.size]).toEqual([
       [
-        "ConfigMap/n/a: lockstep.dev/after names Deploymnt.apps/n/db, which Git does not have; did you mean Deployment.apps/n/db?",
+        "ConfigMap/n/a: lockstep.dev/after refers to Deploymnt.apps/n/db, which is not in Git; did you mean Deployment.apps/n/db?",
       ],
       0,
     ]);

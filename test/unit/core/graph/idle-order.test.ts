@@ -12,17 +12,17 @@ describe("what is written of the order and has no effect is a lint", () => {
     [
       "lockstep.dev/after the object itself",
       [manifest("ConfigMap/n/a", { after: "ConfigMap/a" })],
-      "ConfigMap/n/a: lockstep.dev/after names the object itself, which has no effect",
+      "ConfigMap/n/a: lockstep.dev/after refers to the object itself, which has no effect",
     ],
     [
       "depends-on the object itself",
       [config("a", { [DEPENDS_ON]: "/namespaces/n/ConfigMap/a" })],
-      `ConfigMap/n/a: ${DEPENDS_ON} names the object itself, which has no effect`,
+      `ConfigMap/n/a: ${DEPENDS_ON} refers to the object itself, which has no effect`,
     ],
     [
       "a rule about a group of the object alone",
       [config("a", { [GROUP]: "alone", [RULE]: "upsert after upserting alone" })],
-      `ConfigMap/n/a: ${RULE} names the group alone, in which no other object is`,
+      `ConfigMap/n/a: ${RULE} refers to the group alone, which contains no other object`,
     ],
     [
       "a Namespace in a later wave than its objects",

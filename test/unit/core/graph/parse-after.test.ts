@@ -46,24 +46,24 @@ describe("parseAfter, on Deployment.apps/shop/web", () => {
     Deployment.apps/db, Deployment.apps/shop/db@rolled-out | Deployment.apps/shop/db [rolled-out]
     ClusterRole.rbac.authorization.k8s.io/system:node@exists | ClusterRole.rbac.authorization.k8s.io/system:node [exists]
     RoleBinding.rbac.authorization.k8s.io/anna@example.org@exists | RoleBinding.rbac.authorization.k8s.io/shop/anna@example.org [exists]
-    Deployment.apps/db@lockstep, Deployment.apps/db@ready | Deployment.apps/shop/db [lockstep], ! names Deployment.apps/shop/db with two gates
-    StatefulSet.apps/mq@>=3, StatefulSet.apps/mq@>=4 | StatefulSet.apps/shop/mq [>=3], ! names StatefulSet.apps/shop/mq with two gates
+    Deployment.apps/db@lockstep, Deployment.apps/db@ready | Deployment.apps/shop/db [lockstep], ! lists Deployment.apps/shop/db with two gates
+    StatefulSet.apps/mq@>=3, StatefulSet.apps/mq@>=4 | StatefulSet.apps/shop/mq [>=3], ! lists StatefulSet.apps/shop/mq with two gates
     Deployment.apps/db,                           | Deployment.apps/shop/db [rolled-out], ! has an empty item
     Deployment.apps/a,,Deployment.apps/b          | Deployment.apps/shop/a [rolled-out], Deployment.apps/shop/b [rolled-out], ! has an empty item
-    StatefulSet.apps/mq@>=3.13, <5                | StatefulSet.apps/shop/mq [>=3.13], ! has the item "<5", which begins with no id
-    db                                            | ! has the item "db", which begins with no id
-    deployment/db                                 | ! has the item "deployment/db", which begins with no id
-    Deployment.apps//db                           | ! has the item "Deployment.apps//db", which begins with no id
-    Deployment.apps/a/b/c                         | ! has the item "Deployment.apps/a/b/c", which begins with no id
-    Deployment.apps/DB                            | ! has the item "Deployment.apps/DB", which begins with no id
-    Deployment.apps/db@ready@exists               | ! has the item "Deployment.apps/db@ready@exists", which begins with no id
-    Deployment.apps/db Deployment.apps/b          | ! has the item "Deployment.apps/db Deployment.apps/b", which begins with no id
-    @ready                                        | ! has the item "@ready", which begins with no id
+    StatefulSet.apps/mq@>=3.13, <5                | StatefulSet.apps/shop/mq [>=3.13], ! has the item "<5", which does not start with an object ID
+    db                                            | ! has the item "db", which does not start with an object ID
+    deployment/db                                 | ! has the item "deployment/db", which does not start with an object ID
+    Deployment.apps//db                           | ! has the item "Deployment.apps//db", which does not start with an object ID
+    Deployment.apps/a/b/c                         | ! has the item "Deployment.apps/a/b/c", which does not start with an object ID
+    Deployment.apps/DB                            | ! has the item "Deployment.apps/DB", which does not start with an object ID
+    Deployment.apps/db@ready@exists               | ! has the item "Deployment.apps/db@ready@exists", which does not start with an object ID
+    Deployment.apps/db Deployment.apps/b          | ! has the item "Deployment.apps/db Deployment.apps/b", which does not start with an object ID
+    @ready                                        | ! has the item "@ready", which does not start with an object ID
     Deployment.apps/db@                           | ! has the item "Deployment.apps/db@", whose suffix is neither a gate nor a semver range
     Deployment.apps/db@latest                     | ! has the item "Deployment.apps/db@latest", whose suffix is neither a gate nor a semver range
     Deployment.apps/db@>=a                        | ! has the item "Deployment.apps/db@>=a", whose suffix is neither a gate nor a semver range
     Deployment.apps/db@Ready                      | ! has the item "Deployment.apps/db@Ready", whose suffix is neither a gate nor a semver range; did you mean ready?
-    StorageClass.storage.k8s.io/shop/fast         | ! gives StorageClass.storage.k8s.io/fast the namespace shop, but the kind has none
+    StorageClass.storage.k8s.io/shop/fast         | ! gives StorageClass.storage.k8s.io/fast the namespace shop, but the kind is cluster-scoped
   `);
   test.each(rows)("%s → %s", (value, want) => {
     expect(brief("Deployment.apps/shop/web", value ?? "")).toBe(want);
@@ -86,7 +86,7 @@ describe("parseAfter, on an object without a namespace", () => {
       Namespace/shop              | Namespace/shop [rolled-out]
       Deployment.apps/shop/db     | Deployment.apps/shop/db [rolled-out]
       Widget.example.org/w        | Widget.example.org/w [rolled-out]
-      Deployment.apps/db          | ! names no namespace for Deployment.apps/db, and the object itself has none
+      Deployment.apps/db          | ! gives no namespace for Deployment.apps/db, and the object itself has none
     `),
   )("%s → %s", (value, want) => {
     expect(brief("ClusterRole.rbac.authorization.k8s.io/c", value ?? "")).toBe(want);

@@ -8,7 +8,7 @@ const BODY_MAX = 65_536;
 const STATES = ["reverted", "open"] as const;
 
 describe("the texts of a pull request", () => {
-  test("as a person reads them: what happened, the answers, then the edit", () => {
+  test("as a person reads them: what happened, the changes, then what to do", () => {
     const { title, body, message } = render({
       edited: [drift(), drift({ path: "/data/note", manager: "", desired: undefined })],
       refused: [drift({ id: "Service/shop/web", path: "/spec/type" })],
@@ -16,27 +16,29 @@ describe("the texts of a pull request", () => {
     expect(title).toBe("Adopt 2 changes made in demo into stack shop");
     expect(
       body,
-    ).toBe(`2 values of stack \`shop\` were changed in cluster \`demo\`: 1 taken back, 1 still there.
+    ).toBe(`2 values of stack \`shop\` were changed in cluster \`demo\`: 1 reverted, 1 still in the cluster.
 
-- **Merge** to have the cluster's values in Git. Lockstep then applies what it took back.
-- **Close** to stay with Git. The same changes are not offered again. What is still there goes on to differ.
-- **Leave it open** to decide later. It is made anew when something changes, and closes by itself when nothing is left to offer.
-- To take only a part, commit that part yourself: what a commit answers is offered no more.
+## Changes
 
-The values come from the cluster, so read them as you would a stranger's patch: never merge automatically, and let CI treat the branch as untrusted. The whole report is [\`drift-reports/demo/shop.md\`](https://git.example/report) on branch \`lockstep/demo/shop\`.
-
-## The edit
-
-| Difference: Git → cluster | Who | Now | Edited |
+| Difference: Git → cluster | Changed by | State | File |
 | --- | --- | --- | --- |
 | \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\` | \`kubectl-edit\` | taken back | \`shop/colours.yaml:7\` |
-| \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\` | unknown | still there | \`shop/colours.yaml:8\` |
+| \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\` | unknown | not reverted | \`shop/colours.yaml:8\` |
 
-## Not in the edit: 1 more difference
+## What to do
 
-| Difference | Why not |
+- **Merge** to adopt the cluster's values into Git. Lockstep then reapplies the values that it reverted.
+- **Close** to keep the values in Git. The same changes are not proposed again. Values that were not reverted remain as drift.
+- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.
+- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.
+
+These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is [\`drift-reports/demo/shop.md\`](https://git.example/report) on branch \`lockstep/demo/shop\`.
+
+## Not included: 1 more difference
+
+| Difference | Reason |
 | --- | --- |
-| \`Service/shop/web\` \`spec.type\` | other places of the file read the same anchor, and would change with it (\`shop/web.yaml:3\`) |
+| \`Service/shop/web\` \`spec.type\` | the value shares a YAML anchor with other fields, which would change too: edit it by hand (\`shop/web.yaml:3\`) |
 `);
     expect(message).toBe(`${title}
 
@@ -49,19 +51,19 @@ Lockstep-Offer: demo/shop
 
   test("the report is named without a link where nobody knows its page", () => {
     const { body } = render({ edited: [drift()], page: "" });
-    expect(body).toContain("The whole report is `drift-reports/demo/shop.md` on branch");
+    expect(body).toContain("The full drift report is `drift-reports/demo/shop.md` on branch");
   });
 
   test.each([
     [
       1,
       ["reverted"],
-      "1 value of stack `shop` was changed in cluster `demo`, and it was taken back.",
+      "1 value of stack `shop` was changed in cluster `demo`, and it was reverted.",
     ],
     [
       2,
       ["reverted"],
-      "2 values of stack `shop` were changed in cluster `demo`, and they were taken back.",
+      "2 values of stack `shop` were changed in cluster `demo`, and they were reverted.",
     ],
     [
       1,
@@ -76,11 +78,14 @@ Lockstep-Offer: demo/shop
   ] as const)("%d, %s: %s", (count, states, first) => {
     const edited = Array.from({ length: count }, (_, at) => drift({ path: `/data/${at}` }));
     const lines = render({ edited, states }).body.split("\n");
+    const answers = lines.indexOf("## What to do");
     expect(lines[0]).toBe(first);
-    expect(lines[3]).toMatch(
-      states[0] === "open" ? /goes on to differ\.$/ : /not offered again\.$/,
+    expect(lines[answers + 3]).toMatch(
+      states[0] === "open" ? /remain as drift\.$/ : /not proposed again\.$/,
     );
-    expect(lines[2]).toMatch(states[0] === "open" ? /in Git\.$/ : /applies what it took back\.$/);
+    expect(lines[answers + 2]).toMatch(
+      states[0] === "open" ? /into Git\.$/ : /reapplies the values that it reverted\.$/,
+    );
   });
 
   test("a forge that takes less gets fewer rows, and the answers all the same", () => {

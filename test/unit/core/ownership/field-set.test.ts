@@ -84,32 +84,44 @@ describe("parseFieldSet, then formatFieldSet", () => {
     },
     { what: "an unknown prefix", json: { "z:a": { "f:b": {} }, "f:c": {} }, out: `{"f:c":{}}` },
     { what: "only an unknown prefix below", json: { "f:c": { "z:a": {} } }, out: `{"f:c":{}}` },
-    { what: "no colon", json: { fa: {} }, out: `refused: "fa" has no colon in second place` },
-    { what: "one character", json: { f: {} }, out: `refused: "f" has no colon in second place` },
+    {
+      what: "no colon",
+      json: { fa: {} },
+      out: `refused: "fa" has no colon as its second character`,
+    },
+    {
+      what: "one character",
+      json: { f: {} },
+      out: `refused: "f" has no colon as its second character`,
+    },
     {
       what: "broken JSON",
       json: { "k:{": {} },
-      out: `refused: "k:{" holds no JSON object that we can keep`,
+      out: `refused: "k:{" does not contain a supported JSON object`,
     },
     {
       what: "something after the JSON",
       json: { "v:1 2": {} },
-      out: `refused: "v:1 2" holds no JSON value that we can keep`,
+      out: `refused: "v:1 2" does not contain a supported JSON value`,
     },
     {
       what: "a key given twice",
       json: { 'k:{"a":1,"a":2}': {} },
-      out: `refused: "k:{\\"a\\":1,\\"a\\":2}" holds no JSON object that we can keep`,
+      out: `refused: "k:{\\"a\\":1,\\"a\\":2}" does not contain a supported JSON object`,
     },
-    { what: "an index with a space", json: { "i: 0": {} }, out: `refused: "i: 0" is no index` },
-    { what: "an index in words", json: { "i:x": {} }, out: `refused: "i:x" is no index` },
+    {
+      what: "an index with a space",
+      json: { "i: 0": {} },
+      out: `refused: "i: 0" is not a valid index`,
+    },
+    { what: "an index in words", json: { "i:x": {} }, out: `refused: "i:x" is not a valid index` },
     {
       what: "an integer beyond 2^53",
       json: { "v:9007199254740993": {} },
-      out: `refused: "v:9007199254740993" holds no JSON value that we can keep`,
+      out: `refused: "v:9007199254740993" does not contain a supported JSON value`,
     },
-    { what: "no object below", json: { "f:a": 1 }, out: "refused: a field set is no object" },
-    { what: "no object at all", json: null, out: "refused: a field set is no object" },
+    { what: "no object below", json: { "f:a": 1 }, out: "refused: a field set is not an object" },
+    { what: "no object at all", json: null, out: "refused: a field set is not an object" },
   ])("$what → $out", ({ json, out }) => {
     expect(brief(json)).toBe(out);
   });

@@ -62,14 +62,14 @@ describe("what becomes of what Git no longer has", () => {
     {
       title: "it is deleted",
       look: { git: [other], live: live(other, settings) },
-      lines: ["delete orphan ConfigMap/shop/settings: Git no longer has it"],
+      lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
       title: "dependents go before their targets",
       look: { git: [other], live: live(other, db, web) },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web: it goes first",
-        "delete orphan ConfigMap/shop/web: Git no longer has it",
+        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
+        "delete orphan ConfigMap/shop/web: removed from Git",
       ],
     },
     {
@@ -79,49 +79,49 @@ describe("what becomes of what Git no longer has", () => {
         live: [...live(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
       },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web: it goes first",
-        "prune orphan ConfigMap/shop/web: it is being deleted and waits for: example.com/hold",
+        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
+        "prune orphan ConfigMap/shop/web: it is being deleted and waits for finalizers: example.com/hold",
       ],
     },
     {
       title: "waves go in reverse order, and what stays is not in their way",
       look: { git: [other], live: live(other, first, second) },
       lines: [
-        "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second: it goes first",
-        "delete orphan ConfigMap/shop/second: Git no longer has it",
+        "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
+        "delete orphan ConfigMap/shop/second: removed from Git",
       ],
     },
     {
       title: "a wave that stays keeps no earlier one",
       look: { git: [second], live: live(first, second) },
-      lines: ["delete orphan ConfigMap/shop/first: Git no longer has it"],
+      lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
       title: "what Git still depends on stays, and why",
       look: { git: [web, other], live: live(db, web, other) },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web: Git says that it depends on it (annotation:lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
       title: "also by a reference of structure",
       look: { git: [user], live: live(user, settings) },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user: Git says that it depends on it (structure:ConfigMap)",
+        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
     },
     {
       title: "what a change in Git no longer uses stays until that is rolled out",
       look: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user: it still depends on it (structure:ConfigMap)",
+        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
       ],
     },
     {
       title: "and when it is applied, until it is rolled out: old pods may use it",
       look: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user: it may still use it until it is rolled out",
+        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
       ],
     },
     {
@@ -131,7 +131,7 @@ describe("what becomes of what Git no longer has", () => {
         live: [...live(other), annotated(settingsLive, { "lockstep.dev/prune": "disabled" })],
       },
       lines: [
-        "keep orphan ConfigMap/shop/settings: its annotation lockstep.dev/prune says that it stays",
+        "keep orphan ConfigMap/shop/settings: annotation lockstep.dev/prune protects it from deletion",
       ],
     },
     {
@@ -146,15 +146,15 @@ describe("what becomes of what Git no longer has", () => {
         ],
       },
       lines: [
-        "keep orphan ConfigMap/shop/settings: its annotation argocd.argoproj.io/sync-options says that it stays",
+        "keep orphan ConfigMap/shop/settings: annotation argocd.argoproj.io/sync-options protects it from deletion",
       ],
     },
     {
       title: "kinds that take data with them stay",
       look: { git: [other], live: live(other, claim, namespace) },
       lines: [
-        "keep orphan Namespace/shop: a Namespace is only deleted when prune.protected names Namespace",
-        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only deleted when prune.protected names PersistentVolumeClaim",
+        "keep orphan Namespace/shop: a Namespace is only pruned when prune.protected lists Namespace",
+        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
       ],
     },
     {
@@ -171,7 +171,7 @@ describe("what becomes of what Git no longer has", () => {
           },
         },
       },
-      lines: ["delete orphan PersistentVolumeClaim/shop/data: Git no longer has it"],
+      lines: ["delete orphan PersistentVolumeClaim/shop/data: removed from Git"],
     },
     {
       title: "pruning that is off",
@@ -187,7 +187,7 @@ describe("what becomes of what Git no longer has", () => {
     {
       title: "a mode that only looks",
       look: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
-      lines: ["keep orphan ConfigMap/shop/settings: the mode observe deletes nothing"],
+      lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
       title: "one that moves to another stack",
@@ -196,13 +196,13 @@ describe("what becomes of what Git no longer has", () => {
         live: live(other, settings),
         siblings: [billing({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
       },
-      lines: ["keep orphan ConfigMap/shop/settings: it moves to the stack billing"],
+      lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
     },
     {
       title: "while another stack was not looked at, it may be there",
       look: { git: [other], live: live(other, settings), siblings: [billing({ keys: undefined })] },
       lines: [
-        "hold orphan ConfigMap/shop/settings: nobody knows yet whether it moves to the stack billing, which is not looked at",
+        "hold orphan ConfigMap/shop/settings: it may be moving to stack billing, whose manifests are not loaded yet",
       ],
     },
     {
@@ -213,7 +213,7 @@ describe("what becomes of what Git no longer has", () => {
         unlisted: { "Deployment.apps": "forbidden" },
       },
       lines: [
-        "hold orphan ConfigMap/shop/settings: Deployment.apps cannot be listed (forbidden), so nobody knows what depends on it",
+        "hold orphan ConfigMap/shop/settings: Deployment.apps cannot be listed (forbidden), so the object's dependents are unknown",
       ],
     },
     {

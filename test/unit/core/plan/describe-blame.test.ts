@@ -61,13 +61,13 @@ const live = managed(
 test("each field with its owners, ours first, and the right of each", () => {
   expect(lines(live, { data: { a: "1", b: "1" } })).toEqual([
     `data.a = "1": lockstep own: from Git`,
-    `data.a = "1": peer foreign: foreign, with Git's own value`,
+    `data.a = "1": peer foreign: foreign, with the same value as Git`,
     `data.b = "9" (Git: "1"): op foreign: foreign: Git sets it`,
-    `data.mine = "1": kubectl-client-side-apply legacy: from before Lockstep: what Git sets is taken over with the next write`,
+    `data.mine = "1": kubectl-client-side-apply legacy: predates Lockstep: the next apply takes over the fields that Git sets`,
     `data.old = "1": lockstep own: Lockstep applied it; Git does not set it`,
     `data.tuned = "1": op allowed: allowed: ownership.allow op on /data/tuned`,
     `data.x = "1": ancient-changes, merged foreign: foreign: Git does not set it`,
-    `metadata.finalizers[="f"] = "f": someone left: never touched where Git does not set it`,
+    `metadata.finalizers[="f"] = "f": someone left: ignored unless Git sets it`,
   ]);
 });
 
@@ -82,7 +82,7 @@ test("a released path is given up, whoever holds it, and says by which rule or c
   const intent = { data: { a: "1", b: "1" } };
   const told = lines(live, intent, { released: [rule, scaler] });
   expect(told.slice(0, 3)).toEqual([
-    `data.a = "1": lockstep released: released: HPA/x sets it; given up with the next sync`,
+    `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,
     `data.b = "9" (Git: "1"): op released: released by a rule (ignore /data/b)`,
   ]);

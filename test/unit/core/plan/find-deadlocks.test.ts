@@ -28,7 +28,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
     {
       title: "with every gate and origin, and the edge to loosen",
       look: circle(),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, drop or loosen ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
       title: "an edge of one that waits for nothing else is loosened",
@@ -38,7 +38,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
         },
         { seen: { "ConfigMap/shop/none": { kind: "absent" } } },
       ),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, drop or loosen ${NEW_ONE} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${NEW_ONE} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "of a longer way, through a change of what is there",
@@ -47,7 +47,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
         { live: [...RUNNING, appliedAt(settings("old"))] },
       ),
       ids: [...CIRCLE, "ConfigMap/shop/old"],
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, drop or loosen ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
       title: "and not to who waits behind them",
@@ -55,7 +55,7 @@ describe("planPass, a deadlock is told to each of its objects", () => {
         { more: [settings("behind", { after: NEW_ONE })] },
         { absent: [NEW_ONE, "ConfigMap/shop/behind"] },
       ),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, drop or loosen ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
       title: "through an orphan that a live object still uses",
@@ -69,19 +69,19 @@ describe("planPass, a deadlock is told to each of its objects", () => {
         },
       ),
       ids: ["ConfigMap/shop/user", ES, KB],
-      message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/user (its deletion); in Git, drop or loosen ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
+      message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/user (its deletion); in Git, remove or relax ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
     },
     {
       title: "through a target of others that do not move",
       look: beside("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, drop or loosen Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "through one that rises, behind its own target",
       look: rising(),
       ids: ["Elasticsearch/shop/es2", ES, KB, "Kibana/shop/kb2"],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, drop or loosen Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "without an edge that Git could drop: of a target and an orphan",
@@ -95,10 +95,10 @@ describe("planPass, a deadlock is told to each of its objects", () => {
         },
       ),
       ids: [ES, KB],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → ${ES} (its deletion); in Git, let ${ES} keep the version that it runs, and lower it in a later commit`,
+      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → ${ES} (its deletion); in Git, keep ${ES} at its running version, and downgrade it in a later commit`,
     },
   ])("$title", ({ look, ids = CIRCLE, message }) => {
-    const text = `no order of writes lets any of these go first: ${message}`;
+    const text = `these objects block each other: ${message}`;
     expect(told(look)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
   });
 });

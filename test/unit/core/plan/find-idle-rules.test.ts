@@ -52,11 +52,11 @@ describe("W6: a rule whose path nothing has is a lint", () => {
     ],
     [
       { path: "/spec/replicas", kinds: ["Deploymnt.apps"] },
-      "ignore /spec/replicas: has no effect: the stack has no object of its kinds and names",
+      "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
     ],
     [
       { path: "/spec/replicas", names: ["wob*"] },
-      "ignore /spec/replicas: has no effect: the stack has no object of its kinds and names",
+      "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
     ],
   ])("%o", (rule, text) => {
     expect(lints(ignore(rule))).toEqual([text]);

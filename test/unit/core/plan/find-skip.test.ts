@@ -37,14 +37,14 @@ test.each<Row>([
   {
     labels: { [SKIP]: "true" },
     until: "2026-03-01T12:00:00Z",
-    is: ["written", `its skip ended at 2026-03-01T12:00:00Z; label ${SKIP} may go`],
+    is: ["written", `its skip expired at 2026-03-01T12:00:00Z; remove label ${SKIP}`],
   },
   {
     labels: { [SKIP]: "true" },
     until: "tomorrow",
     is: [
       `skipped by kubectl-label (${SKIP}), no end`,
-      'annotation lockstep.dev/skip-until is "tomorrow", no RFC 3339 time such as 2030-01-31T18:00:00Z: the skip lasts until the label goes',
+      'annotation lockstep.dev/skip-until is "tomorrow", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed',
     ],
   },
   {
@@ -52,16 +52,25 @@ test.each<Row>([
     until: "",
     is: [
       `skipped by kubectl-label (${SKIP}), no end`,
-      'annotation lockstep.dev/skip-until is "", no RFC 3339 time such as 2030-01-31T18:00:00Z: the skip lasts until the label goes',
+      'annotation lockstep.dev/skip-until is "", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed',
     ],
   },
-  { labels: { [SKIP]: "yes" }, is: ["written", `label ${SKIP} is "yes", only "true" skips`] },
-  { labels: { [SKIP]: "True" }, is: ["written", `label ${SKIP} is "True", only "true" skips`] },
-  { labels: { [SKIP]: "" }, is: ["written", `label ${SKIP} is "", only "true" skips`] },
+  {
+    labels: { [SKIP]: "yes" },
+    is: ["written", `label ${SKIP} is "yes"; set it to "true" to skip the object`],
+  },
+  {
+    labels: { [SKIP]: "True" },
+    is: ["written", `label ${SKIP} is "True"; set it to "true" to skip the object`],
+  },
+  {
+    labels: { [SKIP]: "" },
+    is: ["written", `label ${SKIP} is ""; set it to "true" to skip the object`],
+  },
   { labels: { [SKIP]: "false" }, is: ["written"] },
   {
     until: "2026-03-01T12:00:05Z",
-    is: ["written", "annotation lockstep.dev/skip-until without the label skips nothing"],
+    is: ["written", "annotation lockstep.dev/skip-until has no effect without the skip label"],
   },
   {
     labels: { "example.org/hands-off": "true" },
@@ -77,13 +86,13 @@ test.each<Row>([
     rules: { skipLabels: ["example.org/hands-off"] },
     is: [
       "skipped by kubectl-label (example.org/hands-off), no end",
-      `label ${SKIP} is "no", only "true" skips`,
+      `label ${SKIP} is "no"; set it to "true" to skip the object`,
     ],
   },
   {
     labels: { [SKIP]: "true" },
     rules: { allowSkip: false },
-    is: ["written", `label ${SKIP} is set, but the configuration denies it (allowSkip: false)`],
+    is: ["written", `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`],
   },
 ])("$labels until $until with $rules: $is", (row) => {
   expect(brief(row)).toEqual(row.is);

@@ -17,6 +17,6 @@ test.each([
   const live = [appliedAt(kept), editObject(appliedAt(gone), "kubectl", { metadata: annotations })];
   const { plan } = decide(lookOf({ git: [kept], before: [kept, gone], live }));
   expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
-    "prune: Git no longer has it",
+    "prune: removed from Git",
   ]);
 });

@@ -82,7 +82,7 @@ test.each<{
   {
     what: "nothing of a skipped one is",
     written: { live: [skipped] },
-    left: [["", "nothing of it is written (label lockstep.dev/skip-reconciliation, set by anna)"]],
+    left: [["", "no changes are applied (label lockstep.dev/skip-reconciliation, set by anna)"]],
   },
   {
     what: "nothing of a suspended stack is",
@@ -92,7 +92,7 @@ test.each<{
   {
     what: "of an orphan Git has dropped it",
     written: { git: [] },
-    left: [["", "Git no longer has it"]],
+    left: [["", "removed from Git"]],
   },
 ])("$what: $left", ({ written, left, isContested = false }) => {
   const { plan } = decide(fought(written));

@@ -81,7 +81,7 @@ function lookOn(
   });
 }
 
-const OBSERVED = "its pods are not restarted, its mode is observe: Secret/shop/db changed";
+const OBSERVED = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
 /** As applied, with the content that its pods know. */
 function carrying(content: string): JsonObject {
@@ -136,21 +136,21 @@ describe("a Secret that changes where nothing is written", () => {
     {
       what: "create-only",
       rules: { mode: "create-only" } as const,
-      says: "its mode is create-only",
+      says: "in mode create-only",
       action: "keep",
     },
     {
       what: "enforce, suspended",
       rules: {},
       more: { isSuspended: true },
-      says: "the stack is suspended",
+      says: "while the stack is suspended",
       action: "restart",
     },
   ])("$what", ({ action, more = {}, rules, says }) => {
     const told = lookOn(["one", "two", "two"], { live: appliedAt(WEB, NEW), rules, ...more });
     expect(told.at(-1)).toMatchObject({
       action,
-      restart: `its pods are not restarted, ${says}: Secret/shop/db changed`,
+      restart: `its pods are not restarted ${says}: Secret/shop/db changed`,
     });
   });
 
@@ -160,7 +160,7 @@ describe("a Secret that changes where nothing is written", () => {
       {
         action: "keep",
         step: "",
-        restart: "its pods restart once changes that come together are over",
+        restart: "its pods restart after a short wait for further changes",
       },
     ],
     [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
@@ -183,7 +183,7 @@ describe("a Secret that changes where nothing is written", () => {
     expect(lookOn(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
       action: "skip",
       step: "",
-      restart: "its pods are not restarted, it is skipped: Secret/shop/db changed",
+      restart: "its pods are not restarted while it is skipped: Secret/shop/db changed",
     });
   });
 });

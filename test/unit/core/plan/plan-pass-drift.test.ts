@@ -124,7 +124,7 @@ describe("planPass, drift of one object", () => {
       look: { git: [a], before: "unreachable", live: [byKubectl(old)] },
       asked: [],
       lines: [
-        "hold ConfigMap/shop/a: ConfigMap/shop/a Unreadable it was written at commit 1111111111, and the repository that knows it does not answer<a known commit [DelayingChanges]",
+        "hold ConfigMap/shop/a: ConfigMap/shop/a Unreadable it was last applied from commit 1111111111, which cannot be read because the repository is unreachable<a known commit [DelayingChanges]",
       ],
     },
     {

@@ -126,7 +126,7 @@ describe("planPass, somebody fights", () => {
     const { plan } = decide(lookAt(LAST_MS + 1_000, { memory }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
     expect(contested?.map(({ message }) => message)).toEqual([
-      "k9s and rival took data.x 5 times: reverts go on, more slowly; somebody writes it faster than their changes can be taken back; it is tried again and again",
+      "k9s and rival changed data.x 5 times: further reverts are rate-limited; another client updates it faster than Lockstep can revert; retrying",
     ]);
   });
 });

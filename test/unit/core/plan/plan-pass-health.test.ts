@@ -41,7 +41,7 @@ describe("planPass, kinds of which the config says something", () => {
       written: rule,
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
-        `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule does not say ready: status.phase is "Busy"<ready [DelayingChanges]`,
+        `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule's ready condition is not met: status.phase is "Busy"<ready [DelayingChanges]`,
       ],
     },
     {
@@ -50,7 +50,7 @@ describe("planPass, kinds of which the config says something", () => {
       written: rule,
       lines: [
         "keep Thing.example.com/shop/t [Stalled]",
-        `hold ConfigMap/shop/c: Thing.example.com/shop/t Stalled the health rule says failed: status.phase is "Down"<ready [DelayingChanges]`,
+        `hold ConfigMap/shop/c: Thing.example.com/shop/t Stalled the health rule reports a failure: status.phase is "Down"<ready [DelayingChanges]`,
       ],
     },
     {

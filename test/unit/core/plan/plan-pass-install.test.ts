@@ -102,7 +102,7 @@ describe("planPass, objects that are not there yet", () => {
       asked: [`ask preflight ${BOATS}`],
       lines: [
         `apply ${BOATS} create [Pending]`,
-        `hold Boat.sea.example/shop/b: ${BOATS} RollingOut applied just now; not looked at since<ready [DelayingChanges]`,
+        `hold Boat.sea.example/shop/b: ${BOATS} RollingOut applied just now; not observed yet<ready [DelayingChanges]`,
       ],
     },
     {

@@ -57,12 +57,12 @@ describe("planPass, who depends on what is left", () => {
   const running = before.map((each) => runningAt(each, OLD, "8.19.2"));
 
   test.each([
-    ["observe", "VersionBehind 8.19.2; its mode observe (by its annotation) leaves it as it is"],
+    ["observe", "VersionBehind 8.19.2; it is not updated in mode observe (set by annotation)"],
     [
       "create-only",
-      "VersionBehind 8.19.2; its mode create-only (by its annotation) never changes it",
+      "VersionBehind 8.19.2; it is not updated in mode create-only (set by annotation)",
     ],
-    ["off", "VersionBehind 8.19.2; its mode is off (by its annotation)"],
+    ["off", "VersionBehind 8.19.2; its mode is off (set by annotation)"],
   ])("a target in mode %s that would have to be raised", (mode, held) => {
     expect(heldBy({ git: pair("9.1.0", { mode }), before, live: running })).toEqual([held]);
   });
@@ -71,7 +71,7 @@ describe("planPass, who depends on what is left", () => {
     const [es, kb] = running;
     const live = [labelled(es ?? {}, SKIP), kb ?? {}];
     expect(heldBy({ git: pair("9.1.0"), before, live })).toEqual([
-      "VersionBehind 8.19.2; nothing of it is written (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
+      "VersionBehind 8.19.2; no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ]);
   });
 
@@ -91,7 +91,7 @@ describe("planPass, who depends on what is left", () => {
       {
         reason: "VersionAhead",
         have: "9.1.0",
-        note: "its mode observe (by its annotation) leaves it as it is",
+        note: "it is not updated in mode observe (set by annotation)",
       },
     ]);
     expect(es?.step).toBeUndefined();
@@ -123,7 +123,7 @@ describe("planPass, who depends on what is left", () => {
     expect(
       heldBy({ git: pair("8.19.2", { mode: "observe", note: "n" }), before, live: running }),
     ).toEqual([
-      "TargetNotApplied its own change is not applied yet; its mode observe (by its annotation) leaves it as it is",
+      "TargetNotApplied its own change is not applied yet; it is not updated in mode observe (set by annotation)",
     ]);
   });
 });
@@ -146,7 +146,7 @@ describe("planPass, orphans that are left", () => {
     {
       title: "its annotation is in the commit at which it was last applied",
       look: { before: [settings("1", "create-only")] },
-      line: "keep orphan ConfigMap/shop/a: the mode create-only that Git gave it deletes nothing",
+      line: "keep orphan ConfigMap/shop/a: mode create-only (set by annotation) disables pruning",
     },
     {
       title: "its annotation came later and is remembered",
@@ -154,7 +154,7 @@ describe("planPass, orphans that are left", () => {
         before: [settings("1")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
       },
-      line: "keep orphan ConfigMap/shop/a: the mode observe that Git gave it deletes nothing",
+      line: "keep orphan ConfigMap/shop/a: mode observe (set by annotation) disables pruning",
     },
     {
       title: "its annotation went before it did",
@@ -162,17 +162,17 @@ describe("planPass, orphans that are left", () => {
         before: [settings("1", "create-only")],
         memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
       },
-      line: "delete orphan ConfigMap/shop/a: Git no longer has it",
+      line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
       title: "nobody knows, and its kind is enforced",
       look: { before: "lost" },
-      line: "delete orphan ConfigMap/shop/a: Git no longer has it",
+      line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
       title: "the repository does not answer",
       look: { before: "unreachable", git: [other] },
-      line: "keep orphan ConfigMap/shop/a: the repository does not say which mode it had at commit 1111111111",
+      line: "keep orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
     },
     {
       title: "its kind is only observed",
@@ -180,12 +180,12 @@ describe("planPass, orphans that are left", () => {
         before: [settings("1")],
         rules: { modes: new Map<string, Mode>([["ConfigMap", "observe"]]) },
       },
-      line: "keep orphan ConfigMap/shop/a: the mode observe of its kind deletes nothing",
+      line: "keep orphan ConfigMap/shop/a: mode observe (set for its kind) disables pruning",
     },
     {
       title: "its kind is off",
       look: { rules: { modes: new Map<string, Mode>([["ConfigMap", "off"]]) } },
-      line: "keep orphan ConfigMap/shop/a: the mode off of its kind deletes nothing",
+      line: "keep orphan ConfigMap/shop/a: mode off (set for its kind) disables pruning",
     },
   ])("$title", ({ look, line }) => {
     const unreachable = new Map([
@@ -207,7 +207,7 @@ describe("planPass, orphans that are left", () => {
         live: [runningAt(used, OLD, "9.1.0"), appliedAt(settings("1"), OLD)],
       }),
     );
-    expect(free.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: Git no longer has it");
+    expect(free.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
     const user = manifest("Deployment.apps/shop/user", { rest: using("a") });
     const freed = manifest("Deployment.apps/shop/user", { rest: using("other"), annotations });
     const status = { observedGeneration: 1, replicas: 0, updatedReplicas: 0 };
@@ -228,8 +228,8 @@ describe("planPass, orphans that are left", () => {
     expect(plan.orphans).toMatchObject([{ action: "keep", lookAgainAtMs: 3_600_000 }]);
     expect(plan.lookAgainAtMs).toBe(3_600_000);
     const later = decide(lookOf({ ...look, nowMs: NOW_MS + 3_600_000 }));
-    expect(later.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: Git no longer has it");
+    expect(later.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
     const denied = decide(lookOf({ ...look, rules: { allowSkip: false } }));
-    expect(denied.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: Git no longer has it");
+    expect(denied.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
   });
 });

@@ -29,12 +29,12 @@ describe("planPass, words on a live object that are not understood", () => {
     {
       title: "prune: Disabled",
       look: annotated("prune", "Disabled"),
-      is: 'annotation lockstep.dev/prune is "Disabled", expected "disabled" or none; while it stands the object is not deleted',
+      is: 'annotation lockstep.dev/prune is "Disabled", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
       title: "a mode",
       look: annotated("mode", "off"),
-      is: 'annotation lockstep.dev/mode is "off" on the live object; it counts in Git only',
+      is: 'annotation lockstep.dev/mode is "off" on the live object, where it has no effect; set it in Git',
     },
     {
       title: "an edge, and a permission",
@@ -46,7 +46,7 @@ describe("planPass, words on a live object that are not understood", () => {
           }),
         ],
       },
-      is: 'annotation lockstep.dev/after is "x" on the live object; it counts in Git only; annotation lockstep.dev/recreate is "allowed" on the live object; it counts in Git only',
+      is: 'annotation lockstep.dev/after is "x" on the live object, where it has no effect; set it in Git; annotation lockstep.dev/recreate is "allowed" on the live object, where it has no effect; set it in Git',
     },
     {
       title: "a label that has to be an annotation, and the other way round",
@@ -59,12 +59,12 @@ describe("planPass, words on a live object that are not understood", () => {
           }),
         ],
       },
-      is: "label lockstep.dev/revert says nothing, it is expected as an annotation; annotation lockstep.dev/skip-reconciliation says nothing, it is expected as a label",
+      is: "label lockstep.dev/revert has no effect; set it as an annotation; annotation lockstep.dev/skip-reconciliation has no effect; set it as a label",
     },
     {
       title: "a long value with a password",
       look: annotated("prune", `https://me:secret@git.example/${"x".repeat(60)}`),
-      is: 'annotation lockstep.dev/prune is "https://(credentials)@git.example/xxxxx…", expected "disabled" or none; while it stands the object is not deleted',
+      is: 'annotation lockstep.dev/prune is "https://(credentials)@git.example/xxxxx…", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
       title: "where the mode is off",
@@ -96,7 +96,7 @@ describe("planPass, words on a live object that are not understood", () => {
     expect(orphans.map(({ action, reason }) => [action, reason])).toEqual([
       [
         "keep",
-        'annotation lockstep.dev/prune is "false", expected "disabled" or none; while it stands the object is not deleted',
+        'annotation lockstep.dev/prune is "false", expected "disabled" or none; the object is not deleted while the annotation is set',
       ],
     ]);
   });

@@ -63,7 +63,7 @@ describe("planPass, modes", () => {
     const { plan } = decide(lookOf({ ...written, rules: { mode: "create-only" } }));
     const [a] = plan.objects;
     expect(a?.conditions).toEqual([
-      { type: "Drifted", message: "Git wants something else; create-only leaves it as it is" },
+      { type: "Drifted", message: "it differs from Git; mode create-only never updates it" },
     ]);
   });
 

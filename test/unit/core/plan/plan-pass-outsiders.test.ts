@@ -83,7 +83,7 @@ describe("rule (L): before a version goes down the cluster is asked who depends 
       found: { unseen: [{ ...KIBANAS, isForbidden: true }] },
       want: [
         ASK,
-        "hold Elasticsearch/shop/es: Kibana/* Unreadable its objects cannot be listed (no), so nobody knows whether one that depends on this object runs above 8.19.2; let the agent get, list and watch this kind in all namespaces<8.19.2 [DelayingChanges]",
+        "hold Elasticsearch/shop/es: Kibana/* Unreadable its objects cannot be listed (no), so a dependent may still run a version above 8.19.2; grant the agent get, list and watch on this kind in all namespaces<8.19.2 [DelayingChanges]",
       ],
     },
   ])("$title", ({ found, want }) => {

@@ -50,7 +50,7 @@ describe("planPass, the mode of an object", () => {
     const { plan } = decide(lookOf({ git: [settings("1", "obsrve")], live }));
     expect(plan.objects[0]?.refusal?.message).toBe(
       'stack.yaml:1:1: ConfigMap/shop/a: metadata.annotations["lockstep.dev/mode"] is "obsrve"; did you mean observe?; ' +
-        'expected one of enforce, observe, create-only, off; YAML takes off without quotes for "no"',
+        'expected one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise',
     );
   });
 
@@ -104,8 +104,7 @@ describe("planPass, the mode of an object", () => {
     expect(conditions).toEqual([
       {
         type: "SkipIgnored",
-        message:
-          "label example.org/hands-off of Git is left out, it counts on the live object only",
+        message: "label example.org/hands-off is ignored in Git; set it on the live object",
       },
     ]);
   });

@@ -35,7 +35,7 @@ const ofKubectl = editObject(
 );
 
 function heldAgain(owner: string): string {
-  return `hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther ${owner}<its removal from ${owner}: what lockstep.dev/take-over asked for was done once, and ${owner} has it again [DelayingChanges]`;
+  return `hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther ${owner}<its removal from ${owner}: lockstep.dev/take-over was already used once, and ${owner} has reclaimed it [DelayingChanges]`;
 }
 
 function terminating(object: JsonObject, finalizers: readonly string[]): JsonObject {
@@ -57,7 +57,7 @@ describe("planPass, whose object it is", () => {
         absent: ["ConfigMap/shop/b"],
       },
       lines: [
-        "hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther other<lockstep.dev/take-over: other in Git, or its removal there [DelayingChanges]",
+        "hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther other<lockstep.dev/take-over: other in Git, or its removal from that owner [DelayingChanges]",
         "hold ConfigMap/shop/b: ConfigMap/shop/a TargetNotApplied its own change is not applied yet<exists [DelayingChanges]",
       ],
     },
@@ -98,7 +98,7 @@ describe("planPass, whose object it is", () => {
         live: [ofOther],
       },
       lines: [
-        "hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther other<lockstep.dev/take-over: other in Git, or its removal there [DelayingChanges]",
+        "hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther other<lockstep.dev/take-over: other in Git, or its removal from that owner [DelayingChanges]",
       ],
     },
     {
@@ -144,7 +144,7 @@ describe("planPass, whose object it is", () => {
       look: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
       lines: [
         "apply ConfigMap/shop/b create [Pending]",
-        "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b: Git says that it depends on it (annotation:lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {

@@ -41,7 +41,7 @@ describe("planPass, released paths", () => {
     expect(valueAt(step?.intent, "data")).toEqual({ y: "1" });
     expect(JSON.stringify(step?.transfer)).not.toContain('"f:x"');
     expect(plan.lints.map(({ what }) => what)).toEqual([
-      "data.x of ConfigMap/shop/a counts only when the object is created: ignore leaves it to others",
+      "data.x of ConfigMap/shop/a is applied only when the object is created: an ignore rule covers it",
     ]);
   });
 

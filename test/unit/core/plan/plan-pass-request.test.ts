@@ -57,17 +57,17 @@ describe("planPass, a revert on demand", () => {
     {
       title: "observe, all",
       look: { git: [written], live: [asking(edited, "all")], rules: { mode: "observe" } },
-      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate asks to revert everything: it is reverted now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
+      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "observe, one manager: what others did stays, also what nobody is recorded for",
       look: { git: [written], live: [asking(edited, "anna")], rules: { mode: "observe" } },
-      is: 'revert {"x":"1"} | answered | kubectl-annotate asks to revert what anna changed: it is reverted now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
+      is: 'revert {"x":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
     },
     {
       title: "observe, somebody who did nothing",
       look: { git: [written], live: [asking(edited, "zoe")], rules: { mode: "observe" } },
-      is: 'no step | stays | annotation lockstep.dev/revert is "zoe", which owns nothing of it; expected "all" or who owns something of the object: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
+      is: 'no step | stays | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "observe, somebody who wrote it and changed nothing of Git",
@@ -76,12 +76,12 @@ describe("planPass, a revert on demand", () => {
         live: [asking(appliedAt(written, NEW), "kubectl-annotate")],
         rules: { mode: "observe" },
       },
-      is: "no step | answered | kubectl-annotate asks to revert what kubectl-annotate changed: nothing differs",
+      is: "no step | answered | kubectl-annotate requested a revert of the changes by kubectl-annotate: there is no drift to revert",
     },
     {
       title: "enforce, somebody who did nothing: what differs is taken back anyway",
       look: { git: [written], live: [asking(appliedAt(written, NEW), "zoe")] },
-      is: "no step | answered | kubectl-annotate asks to revert what zoe changed: nothing differs",
+      is: "no step | answered | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
     {
       title: "observe, with a change of Git that stays where it is",
@@ -91,7 +91,7 @@ describe("planPass, a revert on demand", () => {
         live: [asking(edit(appliedAt(written, OLD), "anna", "{y: '8'}"), "all")],
         rules: { mode: "observe" },
       },
-      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate asks to revert everything: it is reverted now | /data/y reverted',
+      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
     },
     {
       title: "create-only goes back to how it was made",
@@ -101,17 +101,17 @@ describe("planPass, a revert on demand", () => {
         live: [asking(edit(appliedAt(written, OLD), "anna", "{x: '8'}"), "all")],
         rules: { mode: "create-only" },
       },
-      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate asks to revert everything: it is reverted now | /data/x reverted',
+      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/x reverted',
     },
     {
       title: "enforce reverts all anyway, whoever is named",
       look: { git: [written], live: [asking(edited, "anna")] },
-      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate asks to revert what anna changed: it is reverted now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
+      is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "enforce with nothing to revert",
       look: { git: [written], live: [asking(appliedAt(written, NEW), "all")] },
-      is: "no step | answered | kubectl-annotate asks to revert everything: nothing differs",
+      is: "no step | answered | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
     {
       title: "off is not looked at",
@@ -129,12 +129,12 @@ describe("planPass, a revert on demand", () => {
         ],
         rules: { mode: "observe" },
       },
-      is: "no step | stays | kubectl-annotate asks to revert everything: not while it is skipped",
+      is: "no step | stays | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
     },
     {
       title: "without words",
       look: { git: [written], live: [asking(edited, "")], rules: { mode: "observe" } },
-      is: 'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or who owns something of the object: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
+      is: 'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "observe, when nobody knows what was applied",
@@ -144,7 +144,7 @@ describe("planPass, a revert on demand", () => {
         live: [asking(appliedAt(written, OLD), "all")],
         rules: { mode: "observe" },
       },
-      is: "no step | stays | kubectl-annotate asks to revert everything: it is not known what was last applied, so there is nothing to go back to",
+      is: "no step | stays | kubectl-annotate requested a revert of everything: the last applied state is unknown, so there is nothing to revert to",
     },
   ])("$title", ({ look, is }) => {
     expect(briefLook(look)).toBe(is);
@@ -157,7 +157,7 @@ describe("planPass, a revert on demand", () => {
     const taken = asking(edit(appliedAt(written, NEW), "ben", "{y: '9'}"), "anna");
     const next = { ...lookOf({ git: [written], live: [taken], rules }), memory };
     expect(brief(decide(next).plan.objects[0])).toBe(
-      "no step | answered | kubectl-annotate asks to revert what anna changed: nothing differs | /data/y observed",
+      "no step | answered | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
     );
   });
 

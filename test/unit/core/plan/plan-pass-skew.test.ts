@@ -86,7 +86,7 @@ describe("planPass, one commit moves both sides of a lockstep edge", () => {
       answers: { refuse: { "ask preflight Kibana/shop/kb": "invalid" } },
       lines: [
         "apply Elasticsearch/shop/es change [ApplyingChanges]",
-        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut applied just now; not looked at since<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
+        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut applied just now; not observed yet<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
       ],
     },
   ])("$title", ({ look, answers, lines }) => {
@@ -185,7 +185,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
-        "delete orphan Kibana/shop/kb: Git no longer has it",
+        "delete orphan Kibana/shop/kb: removed from Git",
       ],
     },
     {
@@ -198,7 +198,7 @@ describe("planPass, what is already there obeys the skew rule, too", () => {
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
         "apply Beat/shop/b change [ApplyingChanges]",
-        "hold orphan Kibana/shop/kb: waits for Beat/shop/b: it may still use it until it is rolled out",
+        "hold orphan Kibana/shop/kb: waits for Beat/shop/b, which may use it until its rollout completes",
       ],
     },
     {

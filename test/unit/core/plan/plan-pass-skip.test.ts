@@ -75,7 +75,7 @@ describe("planPass, skipped", () => {
     expect(lines).toEqual(["skip ConfigMap/shop/a: Skipped [Skipped]"]);
     expect(plan.objects[0]?.conditions[0]).toEqual({
       type: "Drifted",
-      message: "Git wants something else; it is skipped",
+      message: "it differs from Git; it is skipped",
     });
   });
 });

@@ -19,7 +19,7 @@ describe("the brake", () => {
   const many = Array.from({ length: 11 }, (_, index) => manifest(`ConfigMap/shop/m${index + 10}`));
   const rest = Array.from({ length: 60 }, (_, index) => manifest(`ConfigMap/shop/r${index + 10}`));
   const braked =
-    /^hold orphan .*: Git dropped 11 objects of \d+ at once: nothing is deleted until a commit ends with "Lockstep-Confirm-Prune: shop", or somebody runs: lockstep sync --stack shop --confirm-prune 2222222222$/;
+    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop", or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
   test.each([
     { title: "many of few", stay: 5, go: 11, isBraked: true },
@@ -34,7 +34,7 @@ describe("the brake", () => {
 
   test("an empty source deletes nothing, be it one object", () => {
     expect(orphansOf({ git: [], live: live(settings) })).toEqual([
-      expect.stringContaining("hold orphan ConfigMap/shop/settings: Git has no object any more: "),
+      expect.stringContaining("hold orphan ConfigMap/shop/settings: Git contains no objects: "),
     ]);
   });
 
@@ -43,7 +43,7 @@ describe("the brake", () => {
     const held = orphansOf({ ...look, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
     expect(orphansOf({ ...look, confirmedPrune: NEW })).toEqual([
-      "delete orphan ConfigMap/shop/settings: Git no longer has it",
+      "delete orphan ConfigMap/shop/settings: removed from Git",
     ]);
   });
 
@@ -52,6 +52,6 @@ describe("the brake", () => {
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );
     const lines = orphansOf({ git: [other], live: live(other, settings, ...claims) });
-    expect(lines).toContain("delete orphan ConfigMap/shop/settings: Git no longer has it");
+    expect(lines).toContain("delete orphan ConfigMap/shop/settings: removed from Git");
   });
 });

@@ -52,7 +52,7 @@ test.each<{
       live: [kept, labelled(live, { "lockstep.dev/skip-reconciliation": "true" })],
     },
     lines: [
-      "keep orphan ConfigMap/shop/settings: it is skipped, nothing of it is written (label lockstep.dev/skip-reconciliation)",
+      "keep orphan ConfigMap/shop/settings: it is skipped, no changes are applied (label lockstep.dev/skip-reconciliation)",
     ],
   },
   {
@@ -74,7 +74,7 @@ test.each<{
       siblings: [billing({ keys: new Set([objectKey(user.id)]), manifests: [user] })],
     },
     lines: [
-      "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user: Git says that it depends on it (annotation:lockstep.dev/after)",
+      "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (annotation:lockstep.dev/after)",
     ],
   },
   {
@@ -100,7 +100,7 @@ test("all that has to be read freshly is asked for in one round, and nothing whe
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
   expect(roundsOf(live)).toHaveLength(15 + 1);
-  expect(roundsOf(live).at(-1)).toBe("delete orphan ConfigMap/shop/settings: Git no longer has it");
+  expect(roundsOf(live).at(-1)).toBe("delete orphan ConfigMap/shop/settings: removed from Git");
   expect(roundsOf(labelled(live, { "lockstep.dev/skip-reconciliation": "true" }))).toHaveLength(1);
 });
 
@@ -118,7 +118,7 @@ test("a chain that goes down does not wait for its top to go, which waits for th
   const { lines } = decide(
     lookOf({ git: chain("8.19.2"), before: [...before, top], live: running }),
   );
-  expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: Git no longer has it");
+  expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: removed from Git");
 });
 
 function pair(from: string, to: string): JsonObject {
@@ -137,8 +137,8 @@ describe("orphans that depend on each other", () => {
   test("go together, one after the other, and the cycle is named", () => {
     const { plan, lines } = decide(lookOf({ git: [other], live: [kept, ...circle] }));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
-      `delete orphan ConfigMap/shop/a: Git no longer has it; it goes together with the others of ${CYCLE}`,
-      `delete orphan ConfigMap/shop/b: Git no longer has it; it goes together with the others of ${CYCLE}`,
+      `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
+      `delete orphan ConfigMap/shop/b: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
     ]);
     expect(plan.orphans.map(({ step }) => step?.after)).toEqual([[], ["ConfigMap/shop/a"]]);
   });
@@ -152,9 +152,9 @@ describe("orphans that depend on each other", () => {
       title: "all wait for a dependent of one of them",
       look: { git: [other], live: [kept, ...circle, web] },
       lines: [
-        `hold orphan ConfigMap/shop/a: goes together with the others of ${CYCLE}; waits for ConfigMap/shop/web: it goes first`,
-        `hold orphan ConfigMap/shop/b: goes together with the others of ${CYCLE}; waits for ConfigMap/shop/web: it goes first`,
-        "delete orphan ConfigMap/shop/web: Git no longer has it",
+        `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
+        `hold orphan ConfigMap/shop/b: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
+        "delete orphan ConfigMap/shop/web: removed from Git",
       ],
     },
     {
@@ -167,10 +167,10 @@ describe("orphans that depend on each other", () => {
         expect.stringMatching(/^delete orphan ConfigMap\/shop\/a: /),
         expect.stringMatching(/^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a/),
         expect.stringMatching(
-          /^hold orphan ConfigMap\/shop\/c: goes .*; waits for ConfigMap\/shop\/b/,
+          /^hold orphan ConfigMap\/shop\/c: will be pruned .*; waits for ConfigMap\/shop\/b/,
         ),
         expect.stringMatching(
-          /^hold orphan ConfigMap\/shop\/d: goes .*; waits for ConfigMap\/shop\/b/,
+          /^hold orphan ConfigMap\/shop\/d: will be pruned .*; waits for ConfigMap\/shop\/b/,
         ),
       ],
     },
@@ -185,8 +185,8 @@ describe("orphans that depend on each other", () => {
         ],
       },
       lines: [
-        "keep orphan ConfigMap/shop/a: it is skipped, nothing of it is written (label lockstep.dev/skip-reconciliation)",
-        "hold orphan ConfigMap/shop/b: waits for ConfigMap/shop/a: it stays and depends on it (annotation:lockstep.dev/after)",
+        "keep orphan ConfigMap/shop/a: it is skipped, no changes are applied (label lockstep.dev/skip-reconciliation)",
+        "hold orphan ConfigMap/shop/b: waits for ConfigMap/shop/a, which is kept and depends on it (annotation:lockstep.dev/after)",
       ],
     },
     {
@@ -231,8 +231,8 @@ describe("a kind that nobody lets us list", () => {
     const look = { git: [other], live: [kept, ...circle], unlistable: { Secret: "forbidden" } };
     const { lines } = decide(lookOf(look));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
-      "hold orphan ConfigMap/shop/a: Secret may not be listed (forbidden)",
-      "hold orphan Secret/shop/b: Secret may not be listed (forbidden)",
+      "hold orphan ConfigMap/shop/a: no permission to list Secret (forbidden)",
+      "hold orphan Secret/shop/b: no permission to list Secret (forbidden)",
     ]);
   });
 
@@ -248,9 +248,9 @@ describe("a kind that nobody lets us list", () => {
       unlistable: { Secret: "forbidden" },
     };
     expect(decide(lookOf(look)).lines.filter((line) => line.includes("orphan "))).toEqual([
-      "hold orphan ConfigMap/shop/db: waits for Secret/shop/key: it goes first",
-      `delete orphan ${objectKey(id)}: Git no longer has it`,
-      "hold orphan Secret/shop/key: Secret may not be listed (forbidden)",
+      "hold orphan ConfigMap/shop/db: waits for Secret/shop/key, which must be pruned first",
+      `delete orphan ${objectKey(id)}: removed from Git`,
+      "hold orphan Secret/shop/key: no permission to list Secret (forbidden)",
     ]);
   });
 });

@@ -60,32 +60,32 @@ describe("what another stack uses now stays, by what its last look saw", () => {
       title: "by a reference of structure",
       sees: [ofSet(appliedAt(user, NEW), "applyset-billing-v1")],
       waits:
-        "Deployment.apps/shop/user of the stack billing: it still depends on it (structure:ConfigMap)",
+        "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
     },
     {
       title: "by an annotation",
       sees: [ofSet(appliedAt(annotated, NEW), "applyset-billing-v1")],
       waits:
-        "ConfigMap/elsewhere/user of the stack billing: it still depends on it (annotation:lockstep.dev/after)",
+        "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
       title: "by an association",
       orphan: appliedAt(database, NEW),
       sees: [ofSet(appliedAt(kibana, NEW), "applyset-billing-v1")],
       waits:
-        "Kibana/shop/kb of the stack billing: it still depends on it (association:spec.elasticsearchRef)",
+        "Kibana/shop/kb in stack billing, which still depends on it (association:spec.elasticsearchRef)",
     },
     {
       title: "under an earlier name of that stack",
       sees: [ofSet(appliedAt(annotated, NEW), "applyset-invoices-v1")],
       waits:
-        "ConfigMap/elsewhere/user of the stack billing: it still depends on it (annotation:lockstep.dev/after)",
+        "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
       title: "by pods of what is not rolled out",
       sees: [ofSet(appliedAt(freed, NEW), "applyset-billing-v1")],
       waits:
-        "Deployment.apps/shop/user of the stack billing: it may still use it until it is rolled out",
+        "Deployment.apps/shop/user in stack billing, which may use it until its rollout completes",
     },
     {
       title: "not of what is done",
@@ -142,14 +142,14 @@ describe("orphans of two stacks that depend on each other", () => {
       own: a,
       theirs: [b],
       knows: { waiting: new Map([[B, [A]]]) },
-      line: /^delete orphan ConfigMap\/shop\/a: Git no longer has it; it goes before ConfigMap\/shop\/b, which wait/,
+      line: /^delete orphan ConfigMap\/shop\/a: removed from Git; it is pruned before ConfigMap\/shop\/b, which wait/,
     },
     {
       title: "the second waits for it",
       own: b,
       theirs: [a],
       knows: { waiting: new Map([[A, [B]]]) },
-      line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a of the stack billing/,
+      line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
     },
     {
       title: "none goes while the other is not known to wait for it alone",

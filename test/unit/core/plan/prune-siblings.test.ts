@@ -31,9 +31,9 @@ function linesOf(look: WrittenLook, answers: Answers = {}): readonly string[] {
   ];
 }
 
-const GONE = `delete orphan ${SETTINGS}: Git no longer has it`;
+const GONE = `delete orphan ${SETTINGS}: removed from Git`;
 const ASKED = `ask siblings ${SETTINGS}`;
-const UNKNOWN = `hold orphan ${SETTINGS}: nobody knows yet whether it moves to the stack billing, which is not looked at`;
+const UNKNOWN = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
 describe("when the repositories of other stacks are asked", () => {
   test.each<{
@@ -56,7 +56,7 @@ describe("when the repositories of other stacks are asked", () => {
       title: "what is found there stays, and they are not asked again",
       look: { live, siblings: [billing({ keys: undefined })] },
       answers: { siblings: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
-      lines: [ASKED, `keep orphan ${SETTINGS}: it moves to the stack billing`],
+      lines: [ASKED, `keep orphan ${SETTINGS}: it is moving to stack billing`],
     },
     {
       title: "one that does not tell holds it",
@@ -85,7 +85,7 @@ describe("when the repositories of other stacks are asked", () => {
       title: "never for what stays anyway",
       look: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
       lines: [
-        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only deleted when prune.protected names PersistentVolumeClaim",
+        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
       ],
     },
     {
@@ -111,7 +111,7 @@ describe("when the repositories of other stacks are asked", () => {
       look: { live, siblings: [billing({ readings: undefined })] },
       lines: [
         ASKED,
-        `hold orphan ${SETTINGS}: nobody knows yet whether the stack billing uses it, which has not looked at the cluster`,
+        `hold orphan ${SETTINGS}: it may be used by stack billing, which has not read the cluster yet`,
       ],
     },
   ])("$title", ({ look, answers, lines }) => {
@@ -143,6 +143,6 @@ describe("when the repositories of other stacks are asked", () => {
     const look = { git: [other], live: [appliedAt(other, NEW), ...all], heard };
     const lines = linesOf({ ...look, siblings: [billing()] });
     expect(lines).toHaveLength(many.length);
-    expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: Git dropped 11 objects");
+    expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");
   });
 });

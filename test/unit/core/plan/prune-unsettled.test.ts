@@ -31,14 +31,14 @@ function linesBeside(live: JsonObject): readonly string[] {
 test("B9: while a workload is not rolled out by the cache, no other one is read at each look", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
   expect(linesBeside(withStatus(appliedAt(slow, NEW), status))).toEqual([
-    "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow: it may still use it until it is rolled out",
+    "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
   ]);
 });
 
 test("O19: once it is by the cache, all that this commit changed are read before the delete", () => {
   expect(linesBeside(runningAt(slow, NEW, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
-    "delete orphan ConfigMap/shop/settings: Git no longer has it",
+    "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);
 });
 
@@ -62,6 +62,6 @@ test("O19: what is made again as an earlier commit had it may use what that one 
   });
   expect(decide(look).lines).toEqual([
     `apply ${web} create: refused invalid + missing reverted [Stalled]`,
-    `hold orphan ConfigMap/shop/settings: waits for ${web}: it may still use it until it is rolled out`,
+    `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
   ]);
 });

@@ -67,7 +67,7 @@ describe("an object that has the name, and that this stack never applied", () =>
     const [object] = plan.objects;
     expect(object?.step?.why).not.toBe("recreate");
     expect(object?.refusal?.message).toContain(
-      "it is never deleted to be made anew: nothing shows that this stack ever applied it",
+      "Lockstep will not recreate it: there is no record that this stack applied it",
     );
     expect(asked).not.toContain(`ask probe recreation ${ID}`);
   });

@@ -35,7 +35,7 @@ describe("what waits for an object that is made anew", () => {
     const { lines } = decide(lookOf({ git: after, before, live }), { refuse: REFUSES });
     expect(lines).toEqual([
       `apply ${SERVICE} recreate [ApplyingChanges]`,
-      `hold ConfigMap/shop/user: ${SERVICE} TargetTerminating it is about to be deleted and made anew<exists [DelayingChanges]`,
+      `hold ConfigMap/shop/user: ${SERVICE} TargetTerminating it is about to be recreated<exists [DelayingChanges]`,
     ]);
   });
 

@@ -36,7 +36,9 @@ describe("a Job that may be made anew", () => {
     const { plan } = change({ kind: "impossible", retry: "after-change", message: "no, policy" });
     const [object] = plan.objects;
     expect([object?.step, object?.refusal?.code]).toEqual([undefined, "immutable"]);
-    expect(object?.refusal?.message).toContain("because a new one is refused: no, policy");
+    expect(object?.refusal?.message).toContain(
+      "because the replacement would be rejected: no, policy",
+    );
   });
 
   test("B18: nothing is deleted on an answer about something else: each of its probes is its own question", () => {
@@ -84,8 +86,8 @@ interface Row {
 }
 
 const HELP =
-  'a Service cannot be changed there; with lockstep.dev/recreate: "allowed" in Git it is';
-const NEVER = "it is never deleted to be made anew: ";
+  'this Service field is immutable; set lockstep.dev/recreate: "allowed" in Git to delete';
+const NEVER = "Lockstep will not recreate it: ";
 
 /** What a row leaves out. */
 const SERVICE = { id: "Service/shop/x", annotations: {}, more: "", code: "immutable", live: {} };
@@ -131,27 +133,27 @@ describe("a change that the server refuses", () => {
       id,
       annotations: RECREATE,
       is: "hold Stalled immutable",
-      says: `${NEVER}a ${id.split("/")[0]} takes more with it than itself`,
+      says: `${NEVER}deleting a ${id.split("/")[0]} also deletes other objects or data`,
     })),
     {
       title: "with leave, of a CRD",
       id: "CustomResourceDefinition.apiextensions.k8s.io/things.example.com",
       annotations: RECREATE,
       is: "hold Stalled immutable",
-      says: `${NEVER}a CustomResourceDefinition takes more with it than itself`,
+      says: `${NEVER}deleting a CustomResourceDefinition also deletes other objects or data`,
     },
     {
       title: "with leave, of what Git says stays",
       annotations: { ...RECREATE, "lockstep.dev/prune": "disabled" },
       is: "hold Stalled immutable",
-      says: `${NEVER}its annotation lockstep.dev/prune says that it stays`,
+      says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "with leave, of what says itself that it stays",
       annotations: RECREATE,
       live: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
       is: "hold Stalled immutable",
-      says: `${NEVER}its annotation lockstep.dev/prune says that it stays`,
+      says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "with leave, of a StatefulSet whose claims go with it",
@@ -159,14 +161,14 @@ describe("a change that the server refuses", () => {
       annotations: RECREATE,
       more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
       is: "hold Stalled immutable",
-      says: `${NEVER}its claims would go with it`,
+      says: `${NEVER}its PersistentVolumeClaims would be deleted too`,
     },
     {
       title: "with leave, of an Elasticsearch whose claims go with it unless it says otherwise",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
       is: "hold Stalled immutable",
-      says: `${NEVER}its claims would go with it (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
+      says: `${NEVER}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
     },
     {
       title: "with leave, of an Elasticsearch whose claims stay",

@@ -21,6 +21,6 @@ test.each([
   const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(old, OLD)];
   const { plan } = decide(lookOf({ git, before: [...git, old], live }));
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([
-    { action: "prune", reason: "Git no longer has it" },
+    { action: "prune", reason: "removed from Git" },
   ]);
 });

@@ -25,7 +25,7 @@ test("who has an object skipped, and why nobody opens a gate", () => {
     `| 1 | \`ConfigMap/shop/c\` | \`ConfigMap/shop/a\` (\`lockstep\`) | \`VersionBehind\`: has \`8.19.2\` \`nothing of it is written\`, wants \`9.1.0\` | \`${ago(180)}\` |`,
   );
   expect(lines.filter((line) => line.startsWith("| `ConfigMap"))).toEqual([
-    "| `ConfigMap/shop/a` | `lockstep.dev/skip-reconciliation` | `kubectl\\u007clabel` | `2026-03-01T11:00:00Z` | the label goes |",
+    "| `ConfigMap/shop/a` | `lockstep.dev/skip-reconciliation` | `kubectl\\u007clabel` | `2026-03-01T11:00:00Z` | the label is removed |",
     "| `ConfigMap/shop/b` | `lockstep.dev/skip-reconciliation` | unknown | unknown | `2026-03-02T00:00:00Z` |",
   ]);
 });
@@ -79,33 +79,32 @@ test("a report as a person reads it", () => {
   });
   expect(renderReportMarkdown(report, "flowchart LR\n  n0\n")).toBe(`# Drift of shop on demo
 
-The cluster differs from Git. In this report: 1 open, 1 reverted.  
-Looked at commit \`c0ffee\`; 1 held, 1 ignored.
+The cluster differs from Git. In this report: 1 open, 1 reverted.  \nCompared with commit \`c0ffee\`; 1 held, 1 ignored.
 
 ## Differences
 
 | State | Difference: Git → cluster | Who, when |
 | --- | --- | --- |
-| open (\`failed\`), \`missing\` | \`Service/shop/web\` the whole object: present → missing | unknown, nobody knows when |
+| open (\`failed\`), \`missing\` | \`Service/shop/web\` the whole object: present → missing | unknown, time unknown |
 | reverted, \`changed\` | \`Deployment.apps/shop/web\` \`spec.replicas\`: \`3\` → \`5\` | \`kubectl-edit\` (\`Update, recorded\`), \`${ago(120)}\` |
 
 2 more are not listed.
 
 ## Held objects
 
-| Tier | Object | Waits for (gate) | Why | Since |
+| Tier | Object | Waits for (gate) | Reason | Since |
 | --- | --- | --- | --- | --- |
 | 1 | \`Deployment.apps/shop/web\` | \`Deployment.apps/shop/db\` (\`lockstep\`) | \`VersionBehind\`: has \`8.19.2\`, wants \`9.1.0\` | \`${ago(180)}\` |
 
 ## Fights
 
-- \`Deployment.apps/shop/web\`: \`k9s\`, \`kubectl-scale\` took \`spec.replicas\` 7 times (first \`${ago(500)}\`, last \`${ago(12)}\`); reverts go on, more slowly
+- \`Deployment.apps/shop/web\`: \`k9s\`, \`kubectl-scale\` changed \`spec.replicas\` 7 times (first \`${ago(500)}\`, last \`${ago(12)}\`); further reverts are rate-limited
 
 ## Restarts
 
 - \`${ago(60)}\`: \`Secret/shop/db\` changed, restarted \`Deployment.apps/shop/web\`, \`Deployment.apps/shop/api\`
 
-## Differs, ignored
+## Ignored differences
 
 | Difference: Git → cluster | Who, when |
 | --- | --- |
@@ -122,9 +121,9 @@ flowchart LR
 
 test.each([
   { states: ["open", "reverted"], held: 0, verdict: "The cluster differs from Git." },
-  { states: ["reverted"], held: 0, verdict: "The cluster is as Git says again." },
-  { states: ["reverted", "gone"], held: 0, verdict: "The cluster is as Git says again." },
-  { states: ["reverted"], held: 1, verdict: "What others changed is as it was before." },
+  { states: ["reverted"], held: 0, verdict: "The cluster matches Git again." },
+  { states: ["reverted", "gone"], held: 0, verdict: "The cluster matches Git again." },
+  { states: ["reverted"], held: 1, verdict: "No drift remains, but some objects are held." },
 ] as const)("$states, $held held: $verdict", ({ states, held, verdict }) => {
   const report = driftReport({
     entries: states.map((state) => reportEntry("ConfigMap/shop/a", { state })),
@@ -168,14 +167,14 @@ test("the newest stands first, and what the cluster recorded no time of when it 
       "`A/old` `spec.replicas`: `3` → `5`",
       `\`kubectl-edit\` (\`Update, recorded\`), \`${ago(500)}\` |`,
     ],
-    ["`C/unknown` the whole object: present → missing", "unknown, nobody knows when |"],
+    ["`C/unknown` the whole object: present → missing", "unknown, time unknown |"],
   ]);
 });
 
 test("a closing report says so in its first line", () => {
   const text = renderReportMarkdown(driftReport({ drift: "none", entries: [], revision: "" }), "");
   expect(text).toBe(
-    "# Drift of shop on demo\n\nThe cluster does not differ from Git.  \nLooked at no commit yet; 0 held, 0 ignored.\n",
+    "# Drift of shop on demo\n\nThe cluster does not differ from Git.  \nCompared with no commit yet; 0 held, 0 ignored.\n",
   );
 });
 
@@ -260,6 +259,6 @@ function outsideOfCode(text: string): string {
 test("a revert that replaced pods says so", () => {
   const entries = [reportEntry("Deployment.apps/shop/web", { rollsPods: true })];
   expect(renderReportMarkdown(driftReport({ entries }), "")).toContain(
-    "| reverted, which rolled its pods, `changed` |",
+    "| reverted, which restarted its pods, `changed` |",
   );
 });

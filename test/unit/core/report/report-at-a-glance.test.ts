@@ -21,8 +21,8 @@ test("of many differences the summary says on how many objects, and who made mos
       .map((manager, index) => reportEntry(`ConfigMap/shop/a${index % 4}`, { manager }));
     return renderReportMarkdown(driftReport({ entries }), "").split("\n")[2];
   }
-  expect(secondLine(10)).toBe("The cluster is as Git says again. In this report: 10 reverted.  ");
+  expect(secondLine(10)).toBe("The cluster matches Git again. In this report: 10 reverted.  ");
   expect(secondLine(11)).toBe(
-    "The cluster is as Git says again. In this report: 11 reverted; on 4 objects, by `k9s` (3), unknown (2), `b` (2), `a\\u007cb` (1), 3 more.  ",
+    "The cluster matches Git again. In this report: 11 reverted; on 4 objects, by `k9s` (3), unknown (2), `b` (2), `a\\u007cb` (1), 3 more.  ",
   );
 });

@@ -115,7 +115,7 @@ describe("the files", () => {
   });
 
   test("a deadlock is in both files to its end", () => {
-    const message = `${"Elasticsearch/shop/es → ".repeat(20)}in Git, drop or loosen one of them`;
+    const message = `${"Elasticsearch/shop/es → ".repeat(20)}in Git, remove or relax one of them`;
     const condition = { type: "Deadlock", since: "2026-01-01T00:00:00Z", message } as const;
     const texts = textsWith(condition);
     expect(texts.map((text) => text.split(message).length - 1)).toEqual([1, 1]);

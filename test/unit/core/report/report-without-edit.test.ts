@@ -14,9 +14,9 @@ test("what no edit can say is listed with the reason while a person may want to 
     reportEntry("Deployment.apps/shop/gone", { unadoptable, state: "gone" }),
   ];
   const lines = renderReportMarkdown(driftReport({ entries }), "").split("\n");
-  const at = lines.indexOf("## No edit can be offered");
+  const at = lines.indexOf("## Cannot be adopted automatically");
   expect(lines.slice(at + 2, lines.indexOf("", at + 2))).toEqual([
-    "| Difference | Why not |",
+    "| Difference | Reason |",
     "| --- | --- |",
     "| `Secret/shop/keys` `spec.replicas` | values of Secrets are never written into Git (`a\\u007cb.yaml:3`) |",
     "| `Deployment.apps/shop/built` `spec.replicas` | kustomize builds this object: change the base, the overlay or the patch that sets the value (`shop/kustomization.yaml:1`) |",
@@ -24,5 +24,5 @@ test("what no edit can say is listed with the reason while a person may want to 
 });
 
 test("without such drift there is no such section", () => {
-  expect(renderReportMarkdown(driftReport(), "")).not.toContain("No edit can be offered");
+  expect(renderReportMarkdown(driftReport(), "")).not.toContain("Cannot be adopted automatically");
 });

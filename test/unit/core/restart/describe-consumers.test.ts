@@ -80,7 +80,8 @@ test.each<Row>([
     kind: "apps/v1 Deployment",
     body: { spec: { template: { spec: PULL } } },
     restarts: { watch: "all" },
-    expected: "none: it only pulls images with it, and secrets.imagePullSecrets is false",
+    expected:
+      "none: it is only used as an image pull secret, and secrets.imagePullSecrets is false",
   },
   {
     what: "a mode that writes nothing",
@@ -94,31 +95,31 @@ test.each<Row>([
     what: "a CronJob",
     kind: "batch/v1 CronJob",
     body: { spec: { jobTemplate: { spec: { template: { spec: POD } } } } },
-    expected: "next-run: its next run reads what is there then",
+    expected: "next-run: its next run reads the current content",
   },
   {
     what: "a Job",
     kind: "batch/v1 Job",
     body: TEMPLATE,
-    expected: "none: a Job cannot be changed: it reads what is there when it begins",
+    expected: "none: a Job is immutable and reads the content when it starts",
   },
   {
     what: "a Pod",
     kind: "v1 Pod",
     body: { spec: POD },
-    expected: "none: nothing replaces a Pod that stands alone",
+    expected: "none: a standalone Pod has no controller to recreate it",
   },
   {
     what: "Elastic's operator",
     kind: "kibana.k8s.elastic.co/v1 Kibana",
     body: { spec: { podTemplate: { spec: POD } } },
-    expected: "none: its operator restarts what it runs by itself",
+    expected: "none: its operator handles restarts",
   },
   {
     what: "another kind",
     kind: "argoproj.io/v1alpha1 Rollout",
     body: TEMPLATE,
-    expected: "none: secrets.templates does not say where Rollout.argoproj.io has its pod template",
+    expected: "none: secrets.templates has no pod template path for Rollout.argoproj.io",
   },
   {
     what: "another kind that is configured",

@@ -42,16 +42,22 @@ describe("a rule for a kind that the agent does not know", () => {
     ["{status: {phase: Ready}}", "ok"],
     [
       "{status: {phase: Busy}}",
-      `NotReady: the health rule does not say ready: status.phase is "Busy"`,
+      `NotReady: the health rule's ready condition is not met: status.phase is "Busy"`,
     ],
-    ["{}", "NotReady: the health rule does not say ready: status.phase is missing"],
-    ["{status: {phase: 3}}", "NotReady: the health rule does not say ready: status.phase is 3"],
-    ["{status: {phase: Broken}}", `failed: the health rule says failed: status.phase is "Broken"`],
+    ["{}", "NotReady: the health rule's ready condition is not met: status.phase is missing"],
+    [
+      "{status: {phase: 3}}",
+      "NotReady: the health rule's ready condition is not met: status.phase is 3",
+    ],
+    [
+      "{status: {phase: Broken}}",
+      `failed: the health rule reports a failure: status.phase is "Broken"`,
+    ],
     // In place of what the conditions say.
     [`{status: {phase: Ready, conditions: [{type: Ready, status: "False"}]}}`, "ok"],
     [
       `{status: {phase: Busy, conditions: [{type: Ready, status: "True"}]}}`,
-      `NotReady: the health rule does not say ready: status.phase is "Busy"`,
+      `NotReady: the health rule's ready condition is not met: status.phase is "Busy"`,
     ],
     // What holds for all kinds holds here.
     [
@@ -80,7 +86,7 @@ describe("a rule for a kind that the agent does not know", () => {
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
     expect(briefVerdict(assessHealth(ruled(thing(ready), rule)))).toBe("ok");
     expect(briefVerdict(assessHealth(ruled(thing("{status: {phase: Up}}"), rule)))).toBe(
-      "NotReady: it has never written status",
+      "NotReady: it has no status yet",
     );
   });
 
@@ -117,7 +123,7 @@ describe("a rule for a kind that the agent knows stands beside its own", () => {
       "only the kind",
       "{}",
       `metadata.annotations["cold"] == "yes"`,
-      `NotReady: the health rule does not say ready: metadata.annotations["cold"] is missing`,
+      `NotReady: the health rule's ready condition is not met: metadata.annotations["cold"] is missing`,
     ],
   ])("%s", (_name, status, ...[ready, expected]) => {
     const reading = workload("Deployment", "1.0.0", { pods, status });
@@ -134,7 +140,7 @@ describe("a rule for a kind that the agent knows stands beside its own", () => {
       liveObject(id, "{status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}"),
     );
     expect(briefVerdict(assessHealth(ruled(bare, rule)))).toBe(
-      "NotReady: the health rule does not say ready: status.loadBalancer.ingress[0] is missing",
+      "NotReady: the health rule's ready condition is not met: status.loadBalancer.ingress[0] is missing",
     );
     expect(briefVerdict(assessHealth(ruled(served, rule)))).toBe("ok");
   });

@@ -19,17 +19,17 @@ describe("B1: Deployment", () => {
     [
       "old pod alive, counts complete",
       { pods: [...three, OLD] },
-      "RollingOut: 3 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "old pods terminating",
       { pods: [...three, DYING, DYING] },
-      "RollingOut: 3 of 3 pods updated, 2 old pods still there",
+      "RollingOut: 3 of 3 pods updated, 2 old pods remaining",
     ],
     [
       "in the middle",
       { pods: [NEW, NEW, OLD], status: "{updatedReplicas: 2}" },
-      "RollingOut: 2 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "a new pod terminating after scaling down",
@@ -54,7 +54,7 @@ describe("B1: Deployment", () => {
     [
       "a surge pod of the new revision",
       { pods: [...three, NEW], status: "{replicas: 4}" },
-      "RollingOut: 1 pods more than 3",
+      "RollingOut: 1 pods more than the desired 3",
     ],
     [
       "ready, not available for minReadySeconds yet",
@@ -129,7 +129,7 @@ describe("B1: Deployment", () => {
       (each) => objectAt(each, "metadata")?.["name"] === "x-old",
     );
     expect(healthOf({ ...reading, replicaSets })).toBe(
-      "RollingOut: 0 of 3 pods updated, 3 old pods still there",
+      "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
     );
   });
 });
@@ -141,12 +141,12 @@ describe("B1: StatefulSet", () => {
     [
       "rolling",
       { pods: [OLD, NEW, NEW], status: "{updatedReplicas: 2}" },
-      "RollingOut: 2 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "terminating",
       { pods: [DYING, NEW, NEW], status: "{updatedReplicas: 2}" },
-      "RollingOut: 2 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     // kstatus: Current, the partition is reached.
     [
@@ -156,7 +156,7 @@ describe("B1: StatefulSet", () => {
         spec: "{updateStrategy: {rollingUpdate: {partition: 2}}}",
         status: "{updatedReplicas: 1}",
       },
-      "RollingOut: 1 of 3 pods updated, 2 old pods still there (partition 2)",
+      "RollingOut: 1 of 3 pods updated, 2 old pods remaining (partition 2)",
     ],
     [
       "partition with one revision",
@@ -171,7 +171,7 @@ describe("B1: StatefulSet", () => {
         spec: "{updateStrategy: {type: OnDelete}}",
         status: "{updatedReplicas: 0}",
       },
-      "RollingOut: 0 of 3 pods updated, 3 old pods still there (update strategy OnDelete)",
+      "RollingOut: 0 of 3 pods updated, 3 old pods remaining (update strategy OnDelete)",
     ],
     [
       "OnDelete, all deleted since",
@@ -187,7 +187,7 @@ describe("B1: StatefulSet", () => {
     [
       "no update revision",
       { pods: three, status: "{updateRevision: null}" },
-      "NotObserved: its status names no update revision",
+      "NotObserved: its status has no update revision",
     ],
   ])("%s", (_name, pods, expected) => {
     expect(healthOf(workload("StatefulSet", "9.1.0", pods))).toBe(expected);
@@ -201,7 +201,7 @@ describe("B1: DaemonSet", () => {
     [
       "counts complete, an old pod terminating",
       { pods: [...three, DYING] },
-      "RollingOut: 3 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "OnDelete",
@@ -219,7 +219,7 @@ describe("B1: DaemonSet", () => {
         spec: "{updateStrategy: {type: OnDelete}}",
         status: "{updatedNumberScheduled: 2}",
       },
-      "RollingOut: 2 of 3 pods updated, 1 old pod still there (update strategy OnDelete)",
+      "RollingOut: 2 of 3 pods updated, 1 old pod remaining (update strategy OnDelete)",
     ],
     [
       "a surge: the old pod of a node beside its new one",
@@ -227,13 +227,13 @@ describe("B1: DaemonSet", () => {
         pods: [...three, OLD],
         spec: "{updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}}",
       },
-      "RollingOut: 3 of 3 pods updated, 1 old pod still there",
+      "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     ["no node wants it", { pods: [], status: "{desiredNumberScheduled: 0}" }, "ok"],
     [
       "not counted yet",
       { pods: [], status: "{desiredNumberScheduled: null}" },
-      "NotObserved: its status counts no nodes",
+      "NotObserved: its status has no node count yet",
     ],
     [
       "not created everywhere",

@@ -27,7 +27,7 @@ describe("O8: unknownVersion allow", () => {
       party(ES, { spec: "9.1.0", status: "none" }),
       "allowed: status reports no version",
     ],
-    ["unparsable", party(ES, { spec: "9.1.0", status: "x" }), "allowed: x is no version"],
+    ["unparsable", party(ES, { spec: "9.1.0", status: "x" }), "allowed: x is not a valid version"],
     [
       "declares none",
       partyOf(readingOf(liveObject("ConfigMap/n/c"))),
@@ -63,7 +63,7 @@ describe("O9: all edges are looked at", () => {
   const lagging = endTo(party(ES, { spec: "9.1.0", status: "8.19.2" }));
 
   test("one unknown and one lagging edge, in any order", () => {
-    const unknown = "VersionUnknown, wants 9.1.0, has serverless is no version";
+    const unknown = "VersionUnknown, wants 9.1.0, has serverless is not a valid version";
     const behind = "VersionBehind, wants 9.1.0, has 8.19.2";
     expect([
       written(self, { targets: [serverless, lagging], dependents: [] }, {}),

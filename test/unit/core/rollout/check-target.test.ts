@@ -199,7 +199,7 @@ describe("(R) a pending change waits for the target's own", () => {
       "target with a tag",
       counted,
       party(ES, { spec: "latest" }),
-      "VersionUnknown, wants a version, has latest is no version",
+      "VersionUnknown, wants a version, has latest is not a valid version",
     ],
     [
       "O17: lowering while the target's upgrade hangs",

@@ -30,7 +30,7 @@ test.each([
   [
     "not counted as updated",
     { pods: [NEW, NEW, NEW], status: "{updatedNumberScheduled: 0}" },
-    "RollingOut: 0 of 3 pods updated, 3 old pods still there",
+    "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
   ],
   [
     "counted at an older generation",
@@ -40,12 +40,12 @@ test.each([
   [
     "two revisions",
     { pods: [NEW, NEW, OLD] },
-    "RollingOut: 0 of 3 pods updated, 3 old pods still there",
+    "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
   ],
   [
     "one of the other revision terminating",
     { pods: [NEW, NEW, NEW, DYING] },
-    "RollingOut: 3 of 3 pods updated, 1 old pod still there",
+    "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
   ],
 ])("a template that came back to what it was, %s", (_name, written, expected) => {
   expect(verdictOf(written)).toBe(expected);

@@ -78,7 +78,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     APIService.apiregistration.k8s.io/x | {status: {conditions: [{type: Available, status: "True", reason: Passed}]}} | = | ok
     APIService.apiregistration.k8s.io/x | {status: {conditions: [{type: Available, status: "False", reason: ServiceNotFound, message: service/none is not present}]}} | Current | NotReady: Available is False: ServiceNotFound: service/none is not present
     APIService.apiregistration.k8s.io/x | {status: {}} | Current | NotReady: Available is missing
-    APIService.apiregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, spec: {}, status: {conditions: [{type: Available, status: "True"}]}} | Current | NotReady: no CA is put in yet, which its annotation cert-manager.io/inject-ca-from asks for
+    APIService.apiregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, spec: {}, status: {conditions: [{type: Available, status: "True"}]}} | Current | NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet
     APIService.apiregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, spec: {caBundle: Zg==}, status: {conditions: [{type: Available, status: "True"}]}} | = | ok
     Namespace/x | {status: {phase: Active}} | = | ok
     Namespace/x | {metadata: {deletionTimestamp: t}, status: {phase: Terminating}} | Terminating | TargetTerminating: it is being deleted
@@ -93,7 +93,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     PodDisruptionBudget.policy/n/x | {status: {observedGeneration: 2, conditions: [{type: DisruptionAllowed, status: "False", observedGeneration: 2, reason: SyncFailed, message: no scale}]}} | Current | NotReady: DisruptionAllowed is False: SyncFailed: no scale
     PodDisruptionBudget.policy/n/x | {status: {}} | Current | NotObserved: generation 2 of the PodDisruptionBudget, observed none
     ValidatingWebhookConfiguration.admissionregistration.k8s.io/x | {webhooks: [{clientConfig: {}}]} | = | ok
-    ValidatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, webhooks: [{clientConfig: {caBundle: Zg==}}, {clientConfig: {}}]} | Current | NotReady: no CA is put in yet, which its annotation cert-manager.io/inject-ca-from asks for
+    ValidatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, webhooks: [{clientConfig: {caBundle: Zg==}}, {clientConfig: {}}]} | Current | NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet
     MutatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, webhooks: [{clientConfig: {caBundle: Zg==}}]} | = | ok
     ConfigMap/n/x | {} | = | ok
     ConfigMap/n/x | {metadata: {deletionTimestamp: t}} | Terminating | TargetTerminating: it is being deleted
@@ -107,15 +107,15 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Elasticsearch.elasticsearch.k8s.elastic.co/n/x | {status: {phase: ApplyingChanges, health: green}} | Current | RollingOut: phase ApplyingChanges
     Elasticsearch.elasticsearch.k8s.elastic.co/n/x | {status: {phase: Invalid}} | Current | failed: phase Invalid
     Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green}} | = | ok
-    Kibana.kibana.k8s.elastic.co/n/x | {status: {}} | Current | NotReady: it has never written status
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {}} | Current | NotReady: it has no status yet
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "True"}]}} | = | ok
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "Unknown", message: wait}]}} | = | NotReady: Ready is Unknown: wait
     Thing.example.com/n/x | {status: {conditions: [{type: Available, status: "False"}]}} | Current | NotReady: Available is False
     Thing.example.com/n/x | {status: {observedGeneration: 2}} | = | ok
     Thing.example.com/n/x | {status: {version: 1.0.0}} | = | ok
-    Thing.example.com/n/x | {} | Current | NotReady: it has never written status
-    Thing.example.com/n/x | {status: {phase: Busy}} | Current | NotReady: it has never written status
-    Thing.gateway.networking.k8s.io/n/x | {} | Current | NotReady: it has never written status
+    Thing.example.com/n/x | {} | Current | NotReady: it has no status yet
+    Thing.example.com/n/x | {status: {phase: Busy}} | Current | NotReady: it has no status yet
+    Thing.gateway.networking.k8s.io/n/x | {} | Current | NotReady: it has no status yet
     Thing.example.com/n/x | {status: {observedGeneration: 2, conditions: [{type: Reconciling, status: "True", reason: Busy}]}} | = | RollingOut: Reconciling is True: Busy
     Thing.example.com/n/x | {status: {observedGeneration: 2, conditions: [{type: Stalled, status: "True", reason: Broken}]}} | = | failed: Stalled is True: Broken
     Thing.example.com/n/x | {status: {observedGeneration: 1, conditions: [{type: Ready, status: "True"}]}} | = | NotObserved: generation 2 of the Thing, observed 1

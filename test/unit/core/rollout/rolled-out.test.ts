@@ -41,7 +41,7 @@ describe("assessRolledOut by what is known of the target", () => {
     [
       "O18: created by this pass",
       absentParty(ES, { intent: settled.object, change: "sent" }),
-      "RollingOut: applied just now; not looked at since",
+      "RollingOut: applied just now; not observed yet",
     ],
     ["unreadable", absentParty(ES, { sighting: "unreadable" }), "Unreadable: it could not be read"],
     [
@@ -57,7 +57,7 @@ describe("assessRolledOut by what is known of the target", () => {
     [
       "its own change sent by this pass",
       partyOf(settled, { change: "sent" }),
-      "RollingOut: applied just now; not looked at since",
+      "RollingOut: applied just now; not observed yet",
     ],
     [
       "changed by somebody",
@@ -95,7 +95,7 @@ describe("assessRolledOut by versions", () => {
     ],
     ["B1: lowered spec, still the new version", reported("9.2.0"), "VersionAhead: 9.2.0"],
     ["O8: no version", reported(undefined), "VersionUnknown: status reports no version"],
-    ["O8: not a version", reported("unknown"), "VersionUnknown: unknown is no version"],
+    ["O8: not a version", reported("unknown"), "VersionUnknown: unknown is not a valid version"],
     ["equal in another spelling", reported("v9.1"), "ok"],
     ["red", reported("9.1.0", "{observedGeneration: 2, health: red}"), "NotReady: health red"],
     [
@@ -142,7 +142,7 @@ describe("assessRolledOut by versions", () => {
   });
 
   test.each([
-    ["status", "StatusBehindPods: status says 8.19.2, its pods are above"],
+    ["status", "StatusBehindPods: status reports 8.19.2, but its pods run a newer version"],
     ["pods", "ok"],
   ] as const)("cloud-on-k8s#8838: status.version stays behind, trust %s", (trust, expected) => {
     const metadata = {

@@ -60,16 +60,16 @@ describe("what the forge is told of commits", () => {
     const stalled = { ...ready, phase: "Stalled" as const };
     expect(lines({ inSync: false, objects: [stalled] })[0]).toMatch(/^c0ff failure stalled at/);
     const refusals = [{ id: ready.id, code: "forbidden", message: "no" }];
-    expect(lines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 refusal$/);
+    expect(lines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
   });
 
   test("what others changed since is no fault of the commit, nor is a ledger that is down", () => {
     const drift = [driftStatus(ready.id, { action: "observed" })];
     expect(lines({ inSync: false, drift })[0]).toMatch(
-      /^c0ff success out of sync at c0ffee\w* with 1 open difference/,
+      /^c0ff success out of sync at c0ffee\w* with 1 unresolved difference/,
     );
     const refusals = [{ id: "", code: "unreachable", message: "the drift report is queued" }];
-    expect(lines({ inSync: false, refusals })[0]).not.toContain("refus");
+    expect(lines({ inSync: false, refusals })[0]).not.toMatch(/failed|error/);
   });
 
   test("a newer commit with problems: failure with the first of them, beside the one in force", () => {
@@ -79,7 +79,7 @@ describe("what the forge is told of commits", () => {
     ];
     expect(lines({ tip: TIP, problems })).toEqual([
       expect.stringContaining("c0ff success"),
-      "beef failure not applied: web.yaml:3:1: no such field, and 1 more problem",
+      "beef failure not applied: web.yaml:3:1: no such field, and 1 more error",
     ]);
     expect(lines({ revision: "", tip: TIP, problems, objects: [] })).toHaveLength(1);
   });

@@ -12,26 +12,32 @@ const WEB = "Deployment.apps/shop/web";
 const DB = "Deployment.apps/shop/db";
 
 const rows: readonly (readonly [WrittenDrift, outcome: string])[] = [
-  [{}, "open: the next sync takes it back"],
+  [{}, "open: the next sync reverts it"],
   [
     { action: "contested" },
-    "open: the next sync takes it back, more slowly each time: somebody fights for it",
+    "open: the next sync reverts it, with increasing delay: another client keeps changing it",
   ],
-  [{ action: "observed", mode: "observe" }, "open: left: mode observe"],
-  [{ action: "observed", mode: "create-only" }, "harmless: left: mode create-only"],
+  [{ action: "observed", mode: "observe" }, "open: not reverted: mode observe"],
+  [{ action: "observed", mode: "create-only" }, "harmless: not reverted: mode create-only"],
   [
     { class: "coowned", action: "observed" },
-    "harmless: left: Git has the same; when Git drops it, the entry is taken over first",
+    "harmless: not reverted: the value matches Git; Lockstep takes over the field when it is removed from Git",
   ],
-  [{ class: "coowned", action: "ignored" }, "harmless: left: a rule lets that manager own it"],
-  [{ action: "skipped" }, "harmless: left: nothing of it is written (label a/skip, set by anna)"],
+  [
+    { class: "coowned", action: "ignored" },
+    "harmless: not reverted: a rule allows this field manager",
+  ],
+  [
+    { action: "skipped" },
+    "harmless: not reverted: no changes are applied (label a/skip, set by anna)",
+  ],
   [
     { manager: "ancient-changes", attribution: "unknown", action: "observed" },
-    "open: left: fields of allowed managers may be merged into that entry; a path in ownership.revert is taken back all the same",
+    "open: not reverted: this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway",
   ],
   [
     { action: "open" },
-    "open: not taken back yet: waits for Deployment/shop/db: it runs 8.19.2, 9.1.0 wanted",
+    "open: not reverted yet: waits for Deployment/shop/db: it runs 8.19.2, 9.1.0 wanted",
   ],
 ];
 
@@ -53,7 +59,7 @@ test("what an agent took back before follows, unless it is there again", () => {
   const preview = stackStatus({ drift: [again], suspended: { reason: "", until: "", since: "" } });
   const { differences } = describeDifferences(preview, stackStatus({ drift: [again, over] }));
   expect(differences.map(({ state, live, words }) => [state, live, words.outcome])).toEqual([
-    ["present", 5, "left while the stack is suspended; then it is taken back"],
-    ["past", 7, "it was taken back"],
+    ["present", 5, "it is reverted when the stack is resumed"],
+    ["past", 7, "it was reverted"],
   ]);
 });

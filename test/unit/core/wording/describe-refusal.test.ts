@@ -6,15 +6,15 @@ const WEB = "Deployment.apps/shop/web";
 test.each([
   [
     { id: "", code: "timed-out", message: "no answer." },
-    "no answer (timed-out); check the address and the network; it is tried again",
+    "no answer (timed-out); check the address and the network; will retry",
   ],
   [
     { id: WEB, code: "quota", message: "exceeded" },
-    `${WEB}: exceeded (quota); raise the quota or free a part of it; it is tried again`,
+    `${WEB}: exceeded (quota); raise the quota or reduce usage; will retry`,
   ],
   [
     { id: WEB, code: "forbidden", message: `${WEB}: no` },
-    `${WEB}: no (forbidden); give the account this permission`,
+    `${WEB}: no (forbidden); grant the account this permission`,
   ],
   // The place comes first, so that an editor follows it; the object is named once.
   [

@@ -21,17 +21,17 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
   [
     "a stack that is observed",
     { objects: [objectStatus(WEB, { mode: "observe", modeFrom: "stack" })] },
-    "in sync at 1a2b3c4 (1 object); mode: observe, nothing of it is written",
+    "in sync at 1a2b3c4 (1 object); mode: observe, no changes are applied",
   ],
   [
     "a stack in which nothing is changed",
     { objects: [objectStatus(WEB, { mode: "create-only", modeFrom: "stack" })] },
-    "in sync at 1a2b3c4 (1 object); mode: create-only, what exists is never changed",
+    "in sync at 1a2b3c4 (1 object); mode: create-only, existing objects are not updated",
   ],
   [
     "what was typed is wrong",
     { inSync: false, problems: [problem], revision: "", tip: "" },
-    "not synced, there is 1 problem",
+    "not synced: 1 validation error",
   ],
   [
     "what people skip is counted, and what is off",

@@ -4,42 +4,54 @@ import { nameWriter } from "../../../../src/core/wording/name-writer.ts";
 import { driftStatus, type WrittenDrift } from "../../../support/status-builder.ts";
 
 const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[] = [
-  [{}, "kubectl-edit", /^recorded: .* only the one that changed it last gets/],
-  [{ operation: "Apply" }, "kubectl-edit", /^recorded: the agent saw the one write that put/],
+  [{}, "kubectl-edit", /^recorded: .* the last to change the value/],
+  [
+    { operation: "Apply" },
+    "kubectl-edit",
+    /^recorded: the agent observed this manager's write setting/,
+  ],
   [
     { operation: "Apply", attribution: "unknown" },
-    "somebody (in kubectl-edit)",
-    /^unknown: kubectl-edit applies this value; somebody may have written the same before/,
+    "somebody (field manager kubectl-edit)",
+    /^unknown: kubectl-edit applies this value, but another client may have set it first/,
   ],
-  [{ class: "coowned" }, "kubectl-edit", /^recorded: .* another question/],
+  [{ class: "coowned" }, "kubectl-edit", /^recorded: .* may not have set the value/],
   [
     { attribution: "shared", sharedWith: ["k9s"] },
     "kubectl-edit (or k9s)",
-    /^shared: each of them/,
+    /^shared: several field managers/,
   ],
   [
     { manager: "ancient-changes", attribution: "unknown" },
-    "somebody (in ancient-changes)",
+    "somebody (field manager ancient-changes)",
     /^unknown: the server merged the entries of several managers into ancient-changes/,
   ],
   [
     { manager: "before-first-apply", attribution: "unknown", sharedWith: ["helm"] },
-    "somebody (in before-first-apply, or helm)",
+    "somebody (field manager before-first-apply, or helm)",
     /^unknown: the server merged/,
   ],
   [
     { class: "removed", manager: "", attribution: "unknown" },
     "somebody",
-    /^unknown: who takes a field away/,
+    /^unknown: managedFields does not record who removes a field/,
   ],
-  [{ class: "removed" }, "kubectl-edit", /^recorded: the agent saw the one write/],
+  [
+    { class: "removed" },
+    "kubectl-edit",
+    /^recorded: the agent observed this manager's write removing/,
+  ],
   [
     { class: "missing", manager: "", attribution: "unknown" },
     "somebody",
     /^unknown: .* who deletes/,
   ],
-  [{ class: "legacy", manager: "", attribution: "unknown" }, "somebody", /^unknown: who resets/],
-  [{ manager: "", attribution: "unknown" }, "somebody", /^unknown: nobody but us owns it/],
+  [
+    { class: "legacy", manager: "", attribution: "unknown" },
+    "somebody",
+    /^unknown: the cluster does not record who resets/,
+  ],
+  [{ manager: "", attribution: "unknown" }, "somebody", /^unknown: only Lockstep owns the field/],
 ];
 
 test.each(rows)("%j → %s, %s", (written, who, certainty) => {

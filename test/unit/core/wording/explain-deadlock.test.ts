@@ -35,7 +35,7 @@ test.each<{ readonly circle: readonly FirmWait[]; readonly advice: string }>([
       wait("b", "c", { origin: AFTER }),
       wait("c", "a", LOWERED),
     ],
-    advice: "drop or loosen ConfigMap/shop/c in lockstep.dev/after of ConfigMap/shop/b",
+    advice: "remove or relax ConfigMap/shop/c in lockstep.dev/after of ConfigMap/shop/b",
   },
 ])("advises: $advice", ({ circle, advice }) => {
   const end = `; in Git, ${advice}, at least until all of them are applied`;

@@ -7,35 +7,35 @@ const NINE = { path: "/data/sky", managers: ["painter"], count: 9, contested: fa
 test.each<readonly [Partial<FightStatus>, string]>([
   [
     { state: "in-budget", count: 2 },
-    "painter took data.sky 2 times: reverted each time, within the budget",
+    "painter changed data.sky 2 times: reverted each time, within the budget",
   ],
   [
     { state: "contested", contested: true },
-    "painter took data.sky 9 times: reverts go on, more slowly",
+    "painter changed data.sky 9 times: further reverts are rate-limited",
   ],
   [
     { state: "stopped", contested: true, stopped: true },
-    "painter took data.sky 9 times: its reverts are stopped until it is left alone",
+    "painter changed data.sky 9 times: reverts are paused until the changes stop",
   ],
-  [{ state: "quiet" }, "painter took data.sky 9 times: contested earlier, quiet since"],
+  [{ state: "quiet" }, "painter changed data.sky 9 times: contested earlier, unchanged since"],
   [
     { state: "again" },
-    "painter took data.sky 9 times: contested earlier, since then reverted within the budget",
+    "painter changed data.sky 9 times: contested earlier, since then reverted within the budget",
   ],
   [
     { state: "left", left: "ignored by a rule (ignore /data/*)" },
-    "painter took data.sky 9 times: no longer reverted: ignored by a rule (ignore /data/*)",
+    "painter changed data.sky 9 times: no longer reverted: ignored by a rule (ignore /data/*)",
   ],
   // What an earlier version wrote.
-  [{}, "painter took data.sky 9 times: not contested now"],
-  [{ contested: true }, "painter took data.sky 9 times: reverts go on, more slowly"],
+  [{}, "painter changed data.sky 9 times: not contested now"],
+  [{ contested: true }, "painter changed data.sky 9 times: further reverts are rate-limited"],
   [
     { contested: true, stopped: true },
-    "painter took data.sky 9 times: its reverts are stopped until it is left alone",
+    "painter changed data.sky 9 times: reverts are paused until the changes stop",
   ],
   [
     { managers: [], path: "", state: "quiet" },
-    "somebody took the whole object 9 times: contested earlier, quiet since",
+    "somebody changed the whole object 9 times: contested earlier, unchanged since",
   ],
 ])("a fight %o", (fight, told) => {
   expect(explainFight({ ...NINE, ...fight })).toBe(told);

@@ -8,6 +8,6 @@ test.each([
 ])("a skip until $until", ({ until, end }) => {
   const skip = { label: "lockstep.dev/skip-reconciliation", by: "kubectl-label", until };
   expect(explainSkip(skip)).toBe(
-    `nothing of it is written${end} (label lockstep.dev/skip-reconciliation, set by kubectl-label)`,
+    `no changes are applied${end} (label lockstep.dev/skip-reconciliation, set by kubectl-label)`,
   );
 });
