@@ -6,7 +6,7 @@ import { valueAt } from "../../src/core/object/json.ts";
 import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
 import { rollOutAll } from "../support/elastic-operator.ts";
 import { passes, passUntil } from "../support/follow-stack.ts";
-import { commitFiles, type Files, makeRepository } from "../support/git-repository.ts";
+import { type Files, makeRepository } from "../support/git-repository.ts";
 import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
 import { person } from "../support/person.ts";
 import { admin, describeReal } from "../support/real-cluster.ts";
@@ -69,31 +69,23 @@ describeReal("a stack that requires signed commits", () => {
     const { stack, sign } = await openVerifying();
     const { namespace, repository } = stack;
     const ui = elasticTarget("Kibana", namespace, "ui");
-    await sign(elastic("8.19.2", 1));
-    await rollOutAll(stack, [elasticTarget("Elasticsearch", namespace, "logs"), ui]);
-    await sign(elastic("9.1.0", 1));
-    const id = elasticId("Kibana", namespace, "ui");
-    await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
-
-    const unsigned = await commitFiles(repository, {
-      branch: "topic",
-      files: elastic("8.19.2", 7),
-    });
-    const patch = {
-      metadata: { annotations: { "lockstep.dev/revision": unsigned } },
-      spec: { count: 2 },
-    };
+    const unverifying = await openTestStack({ like: { ...stack, source: { url: repository } } });
+    const unsigned = await stack.commit(elastic("8.19.2", 7));
+    await rollOutAll(unverifying, [elasticTarget("Elasticsearch", namespace, "logs"), ui]);
     await person([
       "patch",
       "kibana",
       "ui",
       `--namespace=${namespace}`,
       "--type=merge",
-      `--patch=${JSON.stringify(patch)}`,
+      '--patch={"spec":{"count":2}}',
     ]);
-    const restarted = await openTestStack({ like: stack });
-    await passes(restarted, 3);
-    expect(valueAt(await admin().get(ui), "spec", "count")).not.toBe(7);
-    expect(restarted.logged.join("\n")).toContain(`commit ${unsigned} is not signed`);
+
+    await sign(elastic("9.1.0", 1));
+    const id = elasticId("Kibana", namespace, "ui");
+    await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
+    await passes(stack, 3);
+    expect(valueAt(await admin().get(ui), "spec", "count")).toBe(2);
+    expect(stack.logged.join("\n")).toContain(`commit ${unsigned} is not signed`);
   });
 });
