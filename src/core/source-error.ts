@@ -29,7 +29,6 @@ const RETRY = {
   "push-refused": "after-change",
   /** The key that signs our commits cannot be used. */
   "no-signature": "after-change",
-  "kustomize-missing": "after-change",
   /** The agent's own folder for clones and exports cannot be written. */
   "no-work-folder": "after-change",
 } as const satisfies Record<string, Retry>;

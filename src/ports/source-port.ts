@@ -3,11 +3,6 @@ import type { TreeEntry } from "../core/manifest/tree-entry.ts";
 /** How one commit stands to another. `unknown`: history is too short to say. */
 export type Relation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
 
-/** What `kustomize build` printed, or why the user's kustomization does not build. */
-export type BuiltKustomization =
-  | { readonly kind: "built"; readonly text: string }
-  | { readonly kind: "failed"; readonly message: string };
-
 /** A folder or file of the working tree that stands in for a stack's source. */
 export interface LocalPath {
   readonly isFile: boolean;
@@ -31,14 +26,6 @@ export interface SourcePort {
   /** A blob as UTF-8 text, for editing; throws `too-large` over 4 MiB. For a symlink: its target. */
   readText(blob: string): Promise<string>;
   readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }>;
-  /**
-   * Runs `kustomize build` on a folder of that commit (its path from the repository's root), in an exported copy with an
-   * empty environment. Without the program: `kustomize-missing`.
-   */
-  buildKustomization(request: {
-    readonly commit: string;
-    readonly root: string;
-  }): Promise<BuiltKustomization>;
   /** How `commit` stands to `other`: `ancestor` = `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<Relation>;
   /** Calls back when refs of a local folder change; remote repositories never call. Returns the stop function. */

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { TreeEntry } from "../../src/core/manifest/tree-entry.ts";
 import { SourceError } from "../../src/core/source-error.ts";
-import type { BuiltKustomization, Relation, SourcePort } from "../../src/ports/source-port.ts";
+import type { Relation, SourcePort } from "../../src/ports/source-port.ts";
 
 /** A file's content, a symlink's target, or a submodule's commit. */
 export type FakeEntry =
@@ -75,10 +75,6 @@ export class FakeSource implements SourcePort {
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
     if (!this.#trees.has(commit)) throw new SourceError("lost-commit", `${commit} is lost`);
     return Promise.resolve({ message: "change", author: "someone" });
-  }
-
-  async buildKustomization(): Promise<BuiltKustomization> {
-    return Promise.resolve({ kind: "failed", message: "not here" });
   }
 
   async relate(commit: string, other: string): Promise<Relation> {

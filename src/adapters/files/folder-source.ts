@@ -2,7 +2,7 @@ import { readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import { SourceError } from "../../core/source-error.ts";
-import type { BuiltKustomization, Relation, SourcePort } from "../../ports/source-port.ts";
+import type { Relation, SourcePort } from "../../ports/source-port.ts";
 import { checkFileSize, editableText } from "./file-content.ts";
 import { FolderTree, readingFile } from "./folder-tree.ts";
 
@@ -48,11 +48,6 @@ export class FolderSource implements SourcePort {
 
   async readCommit(): Promise<{ readonly message: string; readonly author: string }> {
     return Promise.resolve({ message: "", author: "" });
-  }
-
-  async buildKustomization(request: { readonly root: string }): Promise<BuiltKustomization> {
-    const message = `${request.root} is built from commits only; commit it and validate the branch`;
-    return Promise.resolve({ kind: "failed", message });
   }
 
   async relate(): Promise<Relation> {

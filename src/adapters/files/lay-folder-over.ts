@@ -15,7 +15,6 @@ export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePor
     readBytes: async (blob) => sideOf(blob).readBytes(blob),
     readText: async (blob) => sideOf(blob).readText(blob),
     readCommit: async (id) => sideOf(id).readCommit(id),
-    buildKustomization: async (request) => sideOf(request.commit).buildKustomization(request),
     relate: async (id, other) =>
       sideOf(id) === source && sideOf(other) === source ? source.relate(id, other) : "unknown",
     watch: () => () => undefined,

@@ -1,9 +1,7 @@
 import { plainFolder } from "../../core/manifest/folder-path.ts";
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import { SourceError } from "../../core/source-error.ts";
-import type { BuiltKustomization } from "../../ports/source-port.ts";
 import { editableText } from "../files/file-content.ts";
-import type { Kustomize } from "../files/kustomize.ts";
 import { BlobReader } from "./blob-reader.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 import { type GitCommit, parseGitCommit } from "./parse-git-commit.ts";
@@ -63,18 +61,5 @@ export class CommitReader {
 
   async readParents(id: string): Promise<readonly string[] | undefined> {
     return (await this.findCommit(id))?.parents;
-  }
-
-  async build(
-    kustomize: Kustomize,
-    at: { readonly commit: string; readonly root: string },
-  ): Promise<BuiltKustomization> {
-    const { tree } = await this.readCommit(at.commit);
-    return await kustomize.build({
-      tree,
-      root: at.root,
-      list: async () => await this.#trees.list({ oid: tree, path: "." }),
-      readBytes: async (blob) => await this.#blobs.readBytes(blob),
-    });
   }
 }

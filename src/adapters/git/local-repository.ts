@@ -3,8 +3,7 @@ import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import type { SourceRef } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { BuiltKustomization, Relation, SourcePort } from "../../ports/source-port.ts";
-import type { Kustomize } from "../files/kustomize.ts";
+import type { Relation, SourcePort } from "../../ports/source-port.ts";
 import { CommitReader } from "./commit-reader.ts";
 import { findGitdir } from "./find-gitdir.ts";
 import { DamagedStoreError, ObjectStore } from "./object-store.ts";
@@ -21,7 +20,6 @@ interface LocalSource {
   readonly ref: SourceRef;
   readonly verifier: CommitVerifier | undefined;
   readonly path: string;
-  readonly kustomize: Kustomize;
   readonly clock: ClockPort;
   /** The folder of manifests from which the first start of the agent makes this repository. */
   readonly madeFrom?: string | undefined;
@@ -79,16 +77,6 @@ export class LocalRepository implements SourcePort {
     return await this.#reading(commit, async (reader) => await reader.readCommit(commit));
   }
 
-  async buildKustomization(request: {
-    readonly commit: string;
-    readonly root: string;
-  }): Promise<BuiltKustomization> {
-    return await this.#reading(
-      request.commit,
-      async (reader) => await reader.build(this.#source.kustomize, request),
-    );
-  }
-
   async relate(commit: string, other: string): Promise<Relation> {
     return await this.#reading(
       undefined,
@@ -110,7 +98,6 @@ export class LocalRepository implements SourcePort {
   async close(): Promise<void> {
     for (const watcher of this.#watchers) watcher.stop();
     this.#watchers.clear();
-    await this.#source.kustomize.close();
   }
 
   /** The folder may come into being, or be replaced, while we run: looked at again with each look for the tip. */

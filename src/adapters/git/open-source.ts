@@ -1,8 +1,7 @@
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { Kustomize } from "../files/kustomize.ts";
 import { LocalRepository } from "./local-repository.ts";
 import { locateRepository } from "./locate-repository.ts";
 import { openRemoteClone, type RepositorySurroundings } from "./open-remote-clone.ts";
@@ -12,7 +11,7 @@ import { CommitVerifier } from "./signing/commit-verifier.ts";
 /**
  * The source that the config names: a remote repository or a folder. Nothing is read or requested yet.
  *
- * @param surroundings `searchPath` is the value of PATH, where kustomize or kubectl is looked for; `madeFrom` is the folder
+ * @param surroundings `madeFrom` is the folder
  * from which the first start makes the repository, when it is the example.
  * @throws {SourceError} `unsupported` for URLs that are not read.
  */
@@ -29,7 +28,6 @@ export function openSource(
     verify &&
     new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
   const location = locateRepository(config.url, configFolder);
-  const kustomize = new Kustomize({ workFolder: join(workDir, "kustomize"), searchPath });
   switch (location.kind) {
     case "folder":
       return new LocalRepository({
@@ -37,13 +35,12 @@ export function openSource(
         ref: config,
         verifier,
         path,
-        kustomize,
         clock,
         madeFrom: surroundings.madeFrom,
       });
     case "remote": {
       const clone = openRemoteClone(config, { url: location.url, ref: config }, surroundings);
-      return new RemoteRepository({ clone, verifier, path, kustomize });
+      return new RemoteRepository({ clone, verifier, path });
     }
   }
 }

@@ -1,7 +1,6 @@
 import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
 import { SourceError } from "../../core/source-error.ts";
-import type { BuiltKustomization, Relation, SourcePort } from "../../ports/source-port.ts";
-import type { Kustomize } from "../files/kustomize.ts";
+import type { Relation, SourcePort } from "../../ports/source-port.ts";
 import { CommitReader } from "./commit-reader.ts";
 import { relateCommits } from "./relate-commits.ts";
 import type { RemoteClone } from "./remote-clone.ts";
@@ -12,19 +11,16 @@ export class RemoteRepository implements SourcePort {
   readonly #clone: RemoteClone;
   readonly #verifier: CommitVerifier | undefined;
   readonly #path: string;
-  readonly #kustomize: Kustomize;
   readonly #reader: CommitReader;
 
   constructor(parts: {
     readonly clone: RemoteClone;
     readonly verifier: CommitVerifier | undefined;
     readonly path: string;
-    readonly kustomize: Kustomize;
   }) {
     this.#clone = parts.clone;
     this.#verifier = parts.verifier;
     this.#path = parts.path;
-    this.#kustomize = parts.kustomize;
     this.#reader = new CommitReader(parts.clone.store);
   }
 
@@ -55,16 +51,6 @@ export class RemoteRepository implements SourcePort {
     return await this.#reading(commit, async () => await this.#reader.readCommit(commit));
   }
 
-  async buildKustomization(request: {
-    readonly commit: string;
-    readonly root: string;
-  }): Promise<BuiltKustomization> {
-    return await this.#reading(
-      request.commit,
-      async () => await this.#reader.build(this.#kustomize, request),
-    );
-  }
-
   /** A commit that the remote no longer has is `unknown`; too short a history is deepened once. */
   async relate(commit: string, other: string): Promise<Relation> {
     if (commit === other) return "same";
@@ -89,7 +75,7 @@ export class RemoteRepository implements SourcePort {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#clone.close(), this.#kustomize.close()]);
+    await this.#clone.close();
   }
 
   /** Every read of a commit passes through here, so none skips the signature check. */

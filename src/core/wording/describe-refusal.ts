@@ -32,7 +32,6 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "lost-race": "will retry",
   "push-refused": "",
   "no-signature": "",
-  "kustomize-missing": "install kustomize or kubectl",
   "no-work-folder": "set agent.workDir to a writable directory",
 };
 
