@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { playStates, stateRanges } from "../support/play-states.ts";
 import { describeReal, type TestUser, takeUser } from "../support/real-cluster.ts";
+import { suiteSize } from "../support/soak.ts";
 
 /** States at a time, each with an agent of its own. */
 const SLOTS = 6;
@@ -32,7 +33,10 @@ describeReal("Preview", () => {
   test.skipIf(stateRanges().length === 1)(
     "B3: the random states hold every kind of write, many times",
     () => {
-      const often = [...planned].filter(([, count]) => count >= 10).map(([requests]) => requests);
+      const least = suiteSize({ sample: 4, soak: 10 });
+      const often = [...planned]
+        .filter(([, count]) => count >= least)
+        .map(([requests]) => requests);
       expect(often.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);
     },
   );

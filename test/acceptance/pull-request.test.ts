@@ -160,6 +160,8 @@ async function later(
   clock: ReturnType<typeof movableClock>,
   ms: number,
 ): Promise<void> {
+  // A delivery still in flight would schedule the next one from the new time.
+  await settle(opened.stack);
   clock.move(ms);
   await opened.pass();
 }

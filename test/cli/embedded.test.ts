@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../real/free-ports.ts";
+import { pathWith } from "../real/programs.ts";
 import { type EmbeddedWorkplace, openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
 import { eventually } from "../support/eventually.ts";
 import { kubectl } from "../support/kubectl.ts";
@@ -25,7 +26,7 @@ async function imageOfWeb({ kubeconfig }: EmbeddedWorkplace): Promise<string> {
 
 /** Runs a command that the hint shows, as it stands. */
 async function type(command: string, folder: string): Promise<string> {
-  const env = { PATH: "/usr/local/bin:/usr/bin:/bin", HOME: "/nonexistent" };
+  const env = { PATH: pathWith("kubectl"), HOME: "/nonexistent" };
   return (await promisify(execFile)("sh", ["-c", command], { cwd: folder, env })).stdout;
 }
 

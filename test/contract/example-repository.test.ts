@@ -11,6 +11,7 @@ import { EXAMPLE_MANIFESTS } from "../../src/adapters/git/example-manifests.ts";
 import { LocalRepository } from "../../src/adapters/git/local-repository.ts";
 import { seedExample } from "../../src/adapters/git/seed-example.ts";
 import { seedRepository } from "../../src/adapters/git/seed-repository.ts";
+import { ENVIRONMENT } from "../real/environment.ts";
 import { readConfig } from "../support/config-text.ts";
 
 const run = promisify(execFile);
@@ -23,7 +24,7 @@ async function makeFolder(): Promise<string> {
 
 /** The git program on a machine where nobody has told it who they are. */
 async function git(repository: string, ...args: readonly string[]): Promise<string> {
-  const env = { PATH: "/usr/bin:/bin", HOME: "/nonexistent", GIT_CONFIG_NOSYSTEM: "1" };
+  const env = { PATH: ENVIRONMENT.path, HOME: "/nonexistent", GIT_CONFIG_NOSYSTEM: "1" };
   return (await run("git", ["-C", repository, ...args], { env })).stdout.trim();
 }
 
@@ -43,10 +44,8 @@ test("the example has a short history that ends in the manifests as they are", a
     "Raise the shop to 1.4.0, by Example author",
   ]);
   expect(await git(repository, "status", "--porcelain")).toBe("");
-  await expect(run("diff", ["-r", "-x", ".git", repository, EXAMPLE_MANIFESTS])).resolves.toEqual({
-    stdout: "",
-    stderr: "",
-  });
+  const shipped = `--work-tree=${EXAMPLE_MANIFESTS}`;
+  expect(await git(repository, shipped, "status", "--porcelain", "--ignored")).toBe("");
 });
 
 test("the shop starts at 1.3.0, and Elastic comes with the second commit", async () => {

@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import type { KubeAddress } from "../support/kube-client.ts";
+import { suiteSize } from "../support/soak.ts";
 import { Actor, type Exchange } from "./actor.ts";
 import { describeBoth, playOnBoth } from "./compare-servers.ts";
 import { playHistory } from "./history.ts";
@@ -45,7 +46,10 @@ function historiesOf(
   count: number,
 ): readonly { readonly title: string; readonly writes: Parameters<typeof playHistory>[1] }[] {
   return fc
-    .sample(historyOf(kind), { numRuns: count, seed: SEED })
+    .sample(historyOf(kind), {
+      numRuns: suiteSize({ sample: Math.ceil(count / 4), soak: count }),
+      seed: SEED,
+    })
     .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));
 }
 

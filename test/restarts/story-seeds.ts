@@ -1,7 +1,9 @@
+import { suiteSize } from "../support/soak.ts";
+
 /** Several sequences share one stack, and stacks are played side by side. */
 const GROUP = 5;
-/** A hundred, with those that found a fault once. */
-const DEFAULT_RANGE = "30-129";
+/** Both ranges include the seeds that have found a bug. */
+const DEFAULT_RANGE = suiteSize({ sample: "100-129", soak: "30-129" });
 
 /** The seeds to play, by the stack that they share: with `RESTART_SEED=17` only that one, with `RESTART_SEEDS=400-499` those. */
 export function storySeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {

@@ -1,3 +1,4 @@
+import { suiteSize } from "../support/soak.ts";
 import { compileLater } from "./compile-later.ts";
 import { Story } from "./story.ts";
 
@@ -10,7 +11,7 @@ export interface SeedRange {
 }
 
 /** So many stories are played in all, unless `SIM_SEEDS` says another number. */
-const SEEDS = 10_000;
+const SEEDS = suiteSize({ sample: 2_000, soak: 10_000 });
 
 /** The files that share them, each in a worker of its own. */
 const PARTS = 4;

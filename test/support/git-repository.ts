@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
+import { ENVIRONMENT } from "../real/environment.ts";
 
 /** Path to content; a target in an object makes a symlink, `null` removes the file. */
 export type Files = Readonly<Record<string, string | Buffer | { readonly symlink: string } | null>>;
@@ -13,7 +14,7 @@ export async function git(
   const child = spawn("git", args, {
     cwd,
     env: {
-      PATH: "/usr/bin:/bin",
+      PATH: ENVIRONMENT.path,
       HOME: "/nonexistent",
       GIT_CONFIG_NOSYSTEM: "1",
       GIT_AUTHOR_NAME: "Ada",

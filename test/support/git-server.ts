@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { ENVIRONMENT } from "../real/environment.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
 const HTTP_BACKEND = "/usr/lib/git-core/git-http-backend";
@@ -108,7 +109,7 @@ function runBackend(
       GIT_CONFIG_KEY_0: "http.receivepack",
       GIT_CONFIG_VALUE_0: String(options.isReadOnly !== true),
       GIT_PROTOCOL: String(request.headers["git-protocol"] ?? ""),
-      PATH: "/usr/bin:/bin",
+      PATH: ENVIRONMENT.path,
       PATH_INFO: decodeURIComponent(url.pathname),
       QUERY_STRING: url.search.slice(1),
       REQUEST_METHOD: request.method ?? "GET",

@@ -3,6 +3,7 @@ import { judgeState } from "./judge-state.ts";
 import { type PlayedState, playState } from "./play-state.ts";
 import type { TestUser } from "./real-cluster.ts";
 import { plannedLines } from "./sent-writes.ts";
+import { suiteSize } from "./soak.ts";
 
 /** Some seeds, the first and the last one with them. */
 export interface StateRange {
@@ -22,7 +23,7 @@ export interface PlayedStates {
 
 /** A state into which somebody else's write came between plan and pass is played anew, so often. */
 const TRIES_MAX = 4;
-const STATES = 200;
+const STATES = suiteSize({ sample: 80, soak: 200 });
 /** States in one test. */
 const CHUNK = 40;
 

@@ -246,8 +246,13 @@ test("changes still come through while no snapshot can be written, but not for e
   expect(readState(folder).length).toBeLessThan(1000);
 });
 
+/** Node cannot create a named pipe. Without a PATH, the POSIX utility is found in the system's default folders. */
+function makePipe(path: string): void {
+  execFileSync("mkfifo", [path], { env: {} });
+}
+
 test.each([
-  ["a pipe", (path: string) => execFileSync("mkfifo", [path])],
+  ["a pipe", makePipe],
   ["a folder", (path: string) => mkdirSync(path)],
   [
     "a file that is larger than the system reads at once",
@@ -271,7 +276,7 @@ test.each([
 test("a pipe in place of the lock is a refusal at once", () => {
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
-  execFileSync("mkfifo", [join(folder, "lock")]);
+  makePipe(join(folder, "lock"));
   expect(refusalOf(() => openTestStore({ folder }))).toMatch(
     /^folder-not-writable: .*lock, which is not a regular file .*: remove it/,
   );
