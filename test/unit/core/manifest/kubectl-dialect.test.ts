@@ -80,7 +80,7 @@ describe("one error names the line and the cause", () => {
   const aliases = Array.from({ length: 990 }, (_, index) => `  k${index}: *a\n`).join("");
   test.each<[string, string | Buffer, RegExp]>([
     ["a code fence", ["```yaml", YAML, "```"].join("\n"), /^f:1:1 .*Markdown code fence/],
-    ["a comment in JSON", `// note\n${JSON_TEXT}`, /^f:1:1 .*a \/\/ comment/],
+    ["a comment in JSON", `// note\n${JSON.stringify(OBJECT, null, 2)}`, /^f:1:1 .*a \/\/ comment/],
     ["a non-breaking space", YAML.replace(" ", "\u00A0"), /^f:1:1 .*non-breaking space/],
     ["a bare list", `[${JSON_TEXT}]`, /^f:1:1 .*kind: List/],
     ["Latin-1", Buffer.from(`${YAML}# grüß`, "latin1"), /^f:5:1 .*not valid UTF-8/],
