@@ -89,7 +89,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     for (const text of [
       'case.yaml:2:1: unknown key "Kind" in a Kubernetes object; did you mean "kind"?',
-      "twin.yaml:1:1: ConfigMap/default/a is already written at a.yaml:1:1",
+      "twin.yaml:1:1: ConfigMap/default/a is already defined at a.yaml:1:1",
       "ConfigMap/default/l is in a dependency cycle",
       "1 file skipped: values.yaml (no Kubernetes objects)",
     ]) {

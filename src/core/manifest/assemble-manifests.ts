@@ -125,7 +125,7 @@ function findTwins(manifests: readonly Manifest[]): readonly Problem[] {
     return [
       {
         where: placeText(place),
-        what: `${key} is already written at ${placeText(first)}`,
+        what: `${key} is already defined at ${placeText(first)}`,
         expected: "one manifest for each object",
       },
     ];

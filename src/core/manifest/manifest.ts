@@ -44,11 +44,11 @@ export interface Lint {
   readonly what: string;
 }
 
-/** A file of the source in which no Kubernetes object is. */
+/** Input from which no object was read. */
 export interface LeftOut {
   /** Its path; when it does not parse, with the line and column of the first fault. */
   readonly where: string;
-  /** Why it does not parse; `null` when it does, or when it was not tried. */
+  /** Why it was not understood, which holds pruning; `null` when it is known to define no object. */
   readonly fault: string | null;
 }
 

@@ -39,7 +39,7 @@ export function parseScalar(text: string): PlainScalar {
   if (NOT_FINITE.test(text)) {
     return {
       kind: "refused",
-      what: "infinity and not-a-number have no JSON form",
+      what: "infinity and NaN cannot be represented in JSON",
       expected: "a finite number, or quotes around the text",
     };
   }

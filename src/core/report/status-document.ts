@@ -96,7 +96,7 @@ export interface SuspensionStatus {
 
 export interface LeftOutStatus {
   readonly count: number;
-  /** The first of them. `fault` says why a file does not parse; else it is `null`. */
+  /** The first of them. `fault` says why a file was not read; else it is `null`. */
   readonly files: readonly { readonly where: string; readonly fault: string | null }[];
 }
 

@@ -58,7 +58,7 @@ describe("all that is wrong with a revision is told at once", () => {
     expect(told).toEqual([
       "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space",
       "nameless.yaml:1:27 metadata.name is missing",
-      "c2.yaml:1:1 ConfigMap/shop/c is already written at c.yaml:1:1",
+      "c2.yaml:1:1 ConfigMap/shop/c is already defined at c.yaml:1:1",
       expect.stringMatching(/^a\.yaml:1:1 ConfigMap\/shop\/a is in a dependency cycle/),
       expect.stringMatching(/^b\.yaml:1:1 ConfigMap\/shop\/b is in a dependency cycle/),
       expect.stringMatching(/^c\.yaml:1:1 ConfigMap\/shop\/c: .* has the item "nonsense"/),
@@ -73,7 +73,7 @@ describe("all that is wrong with a revision is told at once", () => {
     });
     expect(told).toEqual([
       "a.yaml:3:27 metadata.name is missing",
-      "b.yaml:1:1 ConfigMap/shop/a is already written at a.yaml:1:1",
+      "b.yaml:1:1 ConfigMap/shop/a is already defined at a.yaml:1:1",
     ]);
   });
 
@@ -86,7 +86,7 @@ spec: {elasticsearchRef: {name: .inf, namespace: b}}
 `,
     });
     expect(told).toEqual([
-      "a.yaml:4:33 spec.elasticsearchRef.name: infinity and not-a-number have no JSON form",
+      "a.yaml:4:33 spec.elasticsearchRef.name: infinity and NaN cannot be represented in JSON",
     ]);
   });
 
@@ -135,7 +135,7 @@ describe("nothing is concluded from what a broken file may hold", () => {
       "twice.yaml": configMap("a"),
     };
     expect(await problemsOf(files)).toEqual([
-      "twice.yaml:1:1 ConfigMap/shop/a is already written at a.yaml:1:1",
+      "twice.yaml:1:1 ConfigMap/shop/a is already defined at a.yaml:1:1",
       expect.stringContaining("refers to Service/shop/web without its API group"),
     ]);
   });

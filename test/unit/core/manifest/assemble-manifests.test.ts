@@ -102,7 +102,7 @@ describe("assembleManifests, problems", () => {
     [
       "two manifests for one object",
       [object("A", "name: a"), object("A", "name: a, namespace: shop")],
-      ["f1.yaml:1:1 A/shop/a is already written at f0.yaml:1:1"],
+      ["f1.yaml:1:1 A/shop/a is already defined at f0.yaml:1:1"],
     ],
     [
       "in another version of its group too",
@@ -110,7 +110,7 @@ describe("assembleManifests, problems", () => {
         "{apiVersion: x/v1, kind: A, metadata: {name: a}}",
         "{apiVersion: x/v2, kind: A, metadata: {name: a}}",
       ],
-      ["f1.yaml:1:1 A.x/shop/a is already written at f0.yaml:1:1"],
+      ["f1.yaml:1:1 A.x/shop/a is already defined at f0.yaml:1:1"],
     ],
     [
       "a label of an applyset",

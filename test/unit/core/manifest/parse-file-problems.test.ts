@@ -93,7 +93,7 @@ describe("parseFile, problems", () => {
       "two broken documents",
       `${CONFIG_MAP}v: .inf\n---\nkind: A\nmetadata: {name: a}\n`,
       [
-        "f.yaml:5:4 v: infinity and not-a-number have no JSON form",
+        "f.yaml:5:4 v: infinity and NaN cannot be represented in JSON",
         "f.yaml:7:1 apiVersion is missing",
       ],
     ],

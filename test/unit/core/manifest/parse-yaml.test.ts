@@ -86,7 +86,7 @@ describe("parseYaml, problems", () => {
     ["a: !!set {b}", "1:10 a: unknown YAML tag"],
     ["a: !!int 1.5", "1:10 a: the value does not match its tag !!int"],
     ["a: [1, 9007199254740993]", "1:8 a[1]: the integer is beyond 2^53 and would lose digits"],
-    ["a: .inf", "1:4 a: infinity and not-a-number have no JSON form"],
+    ["a: .inf", "1:4 a: infinity and NaN cannot be represented in JSON"],
     ["? [a]\n: 1", "1:3 a key is not a string"],
     ["? {a: b}\n: 1", "1:3 a key is not a string"],
     ["~: 1", "1:1 a key that is null"],
