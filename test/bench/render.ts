@@ -1,0 +1,183 @@
+// Compares a first render from Git, with empty caches, to the bare program on a checkout.
+import { execFileSync } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openSource } from "../../src/adapters/git/open-source.ts";
+import { openRenderers } from "../../src/adapters/render/renderers.ts";
+import { renderFiles } from "../../src/agent/render/outputs.ts";
+import { openSourceCache } from "../../src/agent/source-cache.ts";
+import { selectSource } from "../../src/agent/source-files.ts";
+import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseFile } from "../../src/core/manifest/parse-file.ts";
+import { pathWith, programPath } from "../real/programs.ts";
+import { commitFiles, git, makeRepository } from "../support/git-repository.ts";
+import { SYSTEM_CLOCK } from "../support/system-ports.ts";
+import { renderTable } from "./render-table.ts";
+
+const ROUNDS = 7;
+const OTHER_FILES = 2_000;
+const BARE_ARGS = {
+  helm: ["template", "shop", "app", "--include-crds"],
+  kustomize: ["build", "app"],
+};
+
+type Tool = keyof typeof BARE_ARGS;
+type Sample = Readonly<
+  Record<"bareMs" | "renderMs" | "parseMs" | "unrelatedMs" | "starts", number>
+>;
+
+let startedPrograms = 0;
+subscribe("child_process", () => {
+  startedPrograms += 1;
+});
+
+const rows = [
+  [
+    "tool",
+    "objects",
+    "bare ms",
+    "first render ms",
+    "ratio",
+    "parse ms",
+    "unrelated commit ms",
+    "programs started",
+  ],
+];
+for (const tool of ["helm", "kustomize"] as const) {
+  for (const objects of [20, 200, 1_000]) rows.push(await measure(tool, objects));
+}
+process.stdout.write(renderTable(rows));
+
+async function measure(tool: Tool, objects: number): Promise<string[]> {
+  const folder = await mkdtemp(join(tmpdir(), "render-bench-"));
+  try {
+    const repository = await makeRepository(join(folder, "shop.git"));
+    const first = await commitFiles(repository, { files: filesFor(tool, objects) });
+    const unrelated = await commitFiles(repository, { files: { "README.md": "Shop\n" } });
+    await git(folder, ["clone", "--quiet", "shop.git", "checkout"]);
+    const samples: Sample[] = [];
+    while (samples.length < ROUNDS) samples.push(await sample(tool, folder, first, unrelated));
+    function median(key: keyof Sample): number {
+      return Math.round(
+        samples.map((each) => each[key]).toSorted((a, b) => a - b)[(ROUNDS - 1) / 2] ?? 0,
+      );
+    }
+    const ratio = (median("renderMs") / median("bareMs")).toFixed(2);
+    const starts = samples.reduce((sum, each) => sum + each.starts, 0);
+    return [
+      tool,
+      objects,
+      median("bareMs"),
+      median("renderMs"),
+      ratio,
+      median("parseMs"),
+      median("unrelatedMs"),
+      starts,
+    ].map(String);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+async function sample(
+  tool: Tool,
+  folder: string,
+  first: string,
+  unrelated: string,
+): Promise<Sample> {
+  const text =
+    "cluster: { name: a, connect: kubeconfig }\nstacks: [{ name: shop, source: { url: shop.git, path: app } }]";
+  const parsed = parseConfig(text, "bench.yaml");
+  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+  if (stack === undefined) throw new Error(JSON.stringify(parsed));
+  const [program, searchPath] = [programPath(tool), pathWith(tool)];
+  const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
+  const surroundings = {
+    ...network,
+    workDir: folder,
+    configFolder: folder,
+    searchPath,
+    clock: SYSTEM_CLOCK,
+  };
+  const renderers = openRenderers(stack, surroundings, { PATH: searchPath });
+  const options = {
+    source: openSource(stack.source, surroundings),
+    cache: openSourceCache(),
+    renderers,
+    markers: renderers.flatMap(({ markers }) => markers),
+    path: stack.source.path,
+    reportsPath: stack.reports.path,
+    helm: stack.helm,
+    defaultNamespace: stack.namespace,
+    capabilities: async () => undefined,
+    now: Date.now,
+  };
+  async function render(commit: string): ReturnType<typeof renderFiles> {
+    return renderFiles(commit, (await selectSource(commit, options)).builds, options);
+  }
+  const bare = { cwd: join(folder, "checkout"), env: { HOME: folder }, maxBuffer: 2 ** 26 };
+  const [bareMs] = await timed(async () => execFileSync(program, BARE_ARGS[tool], bare));
+  const startedAtFirst = startedPrograms;
+  const [renderMs, { files, problems }] = await timed(async () => render(first));
+  if (files.length === 0 || startedPrograms === startedAtFirst)
+    throw new Error(`nothing was rendered: ${JSON.stringify(problems)}`);
+  const [parseMs] = await timed(async () => files.map((file) => parseFile(file)));
+  const startedBefore = startedPrograms;
+  const [unrelatedMs] = await timed(async () => render(unrelated));
+  await options.source.close();
+  return { bareMs, renderMs, parseMs, unrelatedMs, starts: startedPrograms - startedBefore };
+}
+
+async function timed<Result>(work: () => Promise<Result>): Promise<readonly [number, Result]> {
+  const startMs = performance.now();
+  const result = await work();
+  return [performance.now() - startMs, result];
+}
+
+/** One Deployment in each file, beside the files of other teams. */
+function filesFor(tool: Tool, objects: number): Record<string, string> {
+  const names = Array.from({ length: objects }, (_, index) => `web-${index}`);
+  const resources = "{ requests: { cpu: 100m, memory: 64Mi } }";
+  const files: Record<string, string> = {};
+  for (let index = 0; index < OTHER_FILES; index += 1)
+    files[`other/${index % 100}/${index}.yaml`] = `a: ${index}`;
+  if (tool === "helm") {
+    files["app/Chart.yaml"] = "apiVersion: v2\nname: shop\nversion: 1.0.0";
+    files["app/values.yaml"] = `resources: ${resources}`;
+    for (const name of names) {
+      files[`app/templates/${name}.yaml`] = deployment(
+        `{{ .Release.Name }}-${name}`,
+        "{{ toYaml .Values.resources | nindent 12 }}",
+      );
+    }
+  } else {
+    files["app/kustomization.yaml"] = "namePrefix: shop-\nresources: [../base]";
+    files["base/kustomization.yaml"] =
+      `resources:\n${names.map((name) => `- ${name}.yaml\n`).join("")}`;
+    for (const name of names) files[`base/${name}.yaml`] = deployment(name, resources);
+  }
+  return files;
+}
+
+function deployment(name: string, resources: string): string {
+  return `apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: ${name}
+spec:
+  selector:
+    matchLabels:
+      app: ${name}
+  template:
+    metadata:
+      labels:
+        app: ${name}
+    spec:
+      containers:
+        - name: web
+          image: web:1.0.0
+          resources: ${resources}
+`;
+}
