@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { createSystemClock } from "../../src/adapters/clock/system-clock.ts";
-import { Kustomize } from "../../src/adapters/files/kustomize.ts";
 import { commitEdit } from "../../src/adapters/git/commit-edit.ts";
 import { EXAMPLE_MANIFESTS } from "../../src/adapters/git/example-manifests.ts";
 import { LocalRepository } from "../../src/adapters/git/local-repository.ts";
@@ -149,7 +148,6 @@ test.each([
     ref: { branch: "main" },
     verifier: undefined,
     path: ".",
-    kustomize: new Kustomize({ workFolder: join(folder, "kustomize"), searchPath: "" }),
     clock: createSystemClock(),
     madeFrom: join(folder, "manifests-example"),
   });

@@ -67,7 +67,7 @@ export class Repositories {
       if (error.retry === "after-wait")
         throw new SourceError(error.code, `${where}: ${error.message}`, error);
       const problem =
-        error.code === "no-such-branch"
+        error.code === "no-such-tag"
           ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PINNED }
           : {
               what: error.message,

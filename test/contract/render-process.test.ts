@@ -1,0 +1,140 @@
+import { existsSync } from "node:fs";
+import { readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { refreshTip } from "../../src/agent/refresh-source.ts";
+import { type PassOutcome, runPass } from "../../src/agent/run-pass.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
+import {
+  chart,
+  type Files,
+  folderWith,
+  openRenderStack,
+  type RenderStack,
+} from "../support/render-stack.ts";
+
+const APP = {
+  "app/kustomization.yaml": "resources: [a.yaml]",
+  "app/a.yaml": configMapText("a", "1"),
+};
+const PATCH = "apiVersion: builtin\nkind: PatchTransformer\npath: https://files.example/p.yaml\n";
+
+/** A shell script stands in for kustomize and helm, and counts its starts. */
+async function withScript(
+  script: string,
+  timeoutMs = 60_000,
+): Promise<RenderStack & { bin: string; starts: () => Promise<number> }> {
+  const text = `#!/bin/sh\nPATH=/usr/bin:/bin\necho >> "$(dirname "$0")/starts"\n${script}\n`;
+  const bin = await folderWith({ kustomize: text, helm: text, starts: "" });
+  const stack = await openRenderStack({
+    variables: { PATH: bin, GIT_TOKEN: "private" },
+    timeoutMs,
+  });
+  return { ...stack, bin, starts: async () => (await readFile(join(bin, "starts"))).length };
+}
+
+async function pass({ stack }: FakeStack): Promise<PassOutcome> {
+  await refreshTip(stack);
+  return runPass(stack, { isPreview: false });
+}
+
+test("a program sees only its inputs, in a private folder that is then removed", async () => {
+  const { render } = await withScript(
+    '{ pwd; ls -ld . | cut -c1-10; find . -type f | sort; echo "$GIT_TOKEN"; } | sed "s/^/#/"',
+  );
+  const { files } = await render({ ...APP, "app/unused.yaml": "", "README.md": "" });
+  const [folder = "", ...rest] = files[0]?.text.replaceAll("#", "").trim().split("\n") ?? [];
+  expect(rest).toEqual([
+    "drwx------",
+    "./repository/app/a.yaml",
+    "./repository/app/kustomization.yaml",
+  ]);
+  expect(existsSync(folder)).toBe(false);
+});
+
+test.each<[string, Files, string, number]>([
+  ["a kustomization", APP, "app/a.yaml", 1],
+  ["a chart", { ...chart("app", "words"), "app/.helmignore": "*.md" }, "app/values.yaml", 2],
+])("%s is rendered again only when an input changes", async (_, files, input, runs) => {
+  const { render, starts } = await withScript("");
+  await render(files);
+  await render({ ...files, "other/a.yaml": "a: 1", "app/README.md": "new" });
+  expect(await starts()).toBe(runs);
+  await render({ ...files, [input]: "a: 2" });
+  expect(await starts()).toBe(2 * runs);
+});
+
+test.each([
+  ["resources: [none.yaml]", "does not exist"],
+  ["resources: [../../other]", "leaves the repository"],
+  ["RESOURCES: [/other]", "leaves the repository"],
+  ["resources: [../out]", "leaves the repository"],
+  ["resources: [../loop]", "is a symlink loop"],
+  ["resources: [\n a: b", "invalid YAML"],
+  ["resources: ['file:///other?ref=v1']", "the URL is invalid"],
+  ["patches: [{ path: 'https://files.example/p.yaml' }]", "cannot be downloaded"],
+  ["secretGenerator: [{ files: ['a=https://files.example/p'] }]", "cannot be downloaded"],
+  ["openapi: { path: 'HTTPS:/files.example/p' }", "cannot be downloaded"],
+  [`transformers: [${JSON.stringify(PATCH)}]`, "cannot be downloaded"],
+  ["transformers: [plugins]", "cannot be downloaded"],
+  ["helmCharts: [{ name: a, releaseName: --debug }]", "invalid chart or release name"],
+  ["helmCharts: [{ name: a }]\nhelmGlobals: { chartHome: /other }", "leaves the repository"],
+  ["helmCharts: [{ name: a }]\nhelmGlobals: { configHome: . }", "configHome is not supported"],
+])("%s is rejected before any program starts", async (kustomization, reason) => {
+  const { render, starts } = await withScript("");
+  const { errors } = await render({
+    "app/kustomization.yaml": kustomization,
+    "app/plugins/kustomization.yaml": "resources: [p.yaml]",
+    "app/plugins/p.yaml": PATCH,
+    out: { symlink: "../other" },
+    loop: { symlink: "loop" },
+  });
+  expect(errors).toEqual([expect.stringMatching(String.raw`^app/\S+:\d+: .*${reason}`)]);
+  expect(await starts()).toBe(0);
+});
+
+test.each([
+  ["exec yes", "printed more than 64 MiB"],
+  ["echo partial; kill -9 $$", "was killed by SIGKILL"],
+])("%s is an error, not a short result", async (script, reason) => {
+  const { render } = await withScript(script);
+  expect(await render(APP)).toMatchObject({
+    files: [],
+    errors: [`app/kustomization.yaml: kustomize ${reason}`],
+  });
+});
+
+test("a hanging program keeps the last good revision active, and is retried with back-off", async () => {
+  const { renderers, bin } = await withScript("sleep 100", 200);
+  const fake = openFakeStack({ renderers });
+  const good = fake.source.commit({ "old.yaml": configMapText("old", "1") });
+  await pass(fake);
+  fake.source.commit(APP);
+  const refusals = [
+    { code: "timed-out", message: "app/kustomization.yaml: kustomize timed out after 0.2s" },
+  ];
+  await pass(fake);
+  await fake.clock.pass(5_000);
+  await pass(fake);
+  // From here on, an attempt would give a different error.
+  await rename(join(bin, "kustomize"), join(bin, "away"));
+  await fake.clock.pass(9_999);
+  expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals });
+  await refreshTip(fake.stack);
+  expect(fake.stack.refusals.has("source")).toBe(true);
+  await fake.clock.pass(1);
+  expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals: [] });
+  expect(fake.cluster.writes().join()).not.toContain("delete");
+});
+
+test("a commit is applied once its missing program is installed", async () => {
+  const bin = await folderWith({});
+  const fake = openFakeStack(await openRenderStack({ variables: { PATH: bin } }));
+  const tip = fake.source.commit(APP);
+  const { status, lookAgainAtMs } = await pass(fake);
+  expect(status.problems[0]?.what).toMatch(/^kustomize is not installed; get it from https:\S+$/);
+  expect(lookAgainAtMs).toBe(fake.clock.now() + 5_000);
+  await writeFile(join(bin, "kustomize"), '#!/bin/sh\n/bin/cat "$2/a.yaml"', { mode: 0o700 });
+  await fake.clock.pass(5_000);
+  expect((await pass(fake)).status).toMatchObject({ revision: tip, problems: [] });
+});
