@@ -1,4 +1,16 @@
 # syntax=docker/dockerfile:1
+
+# Go verifies each pinned module against its checksum database, and builds for the image's architecture.
+FROM golang:1.26-bookworm AS tools
+ARG HELM_VERSION=v4.2.0
+ARG KUSTOMIZE_VERSION=v5.8.1
+ARG SOPS_VERSION=v3.13.1
+ENV CGO_ENABLED=0 GOBIN=/tools GOFLAGS=-trimpath
+RUN go install -ldflags "-s -w -X helm.sh/helm/v4/internal/version.version=${HELM_VERSION}" \
+    "helm.sh/helm/v4/cmd/helm@${HELM_VERSION}"
+RUN go install -ldflags "-s -w" "sigs.k8s.io/kustomize/kustomize/v5@${KUSTOMIZE_VERSION}"
+RUN go install -ldflags "-s -w" "github.com/getsops/sops/v3/cmd/sops@${SOPS_VERSION}"
+
 FROM node:22-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
@@ -7,10 +19,17 @@ COPY tsconfig.json tsconfig.build.json tsconfig.page.json ./
 COPY src ./src
 RUN npm run build && npm prune --omit=dev
 
-# Runs as a user without rights. The root file system may be read-only: only /work is written.
+# Runs unprivileged. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:22-bookworm-slim
 ENV NODE_ENV=production
-RUN install -d -o 65532 -g 65532 /work
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv openssh-client \
+    && rm -rf /var/lib/apt/lists/*
+# ssh refuses to run as a user that has no passwd entry.
+RUN groupadd --gid 65532 lockstep \
+    && useradd --no-log-init --uid 65532 --gid 65532 --home-dir /work --shell /usr/sbin/nologin lockstep \
+    && install -d -o 65532 -g 65532 /work
+COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
 COPY --from=build --chown=root:root /app/package.json ./
 COPY --from=build --chown=root:root /app/node_modules ./node_modules
