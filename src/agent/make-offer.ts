@@ -19,7 +19,7 @@ import { writeParent } from "./write-parent.ts";
 
 /** Why one of our own is closed. */
 const NOTHING_LEFT =
-  "Nothing of this is left to offer: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
+  "Closing because no changes are left to propose: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
 /** What became of the pull request. `lost`: one of its branches moved meanwhile; `early`: nobody did anything, and it is not time to change it. */
 export type OfferOutcome = "changed" | "same" | "lost" | "early";

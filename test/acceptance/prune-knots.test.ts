@@ -92,7 +92,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     await passes(billing, 2);
     await passes(shop, 2);
     expect(reasonsOf(shop)).toEqual([
-      expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two of the stack billing-/),
+      expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two in stack billing-/),
     ]);
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
   });

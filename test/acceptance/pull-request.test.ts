@@ -78,7 +78,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     await edit(opened, { sky: "grey" });
     expect(await skyOf(opened)).toBe("blue");
     const [pull] = await opened.pulls();
-    expect(pull?.body).toContain("taken back");
+    expect(pull?.body).toContain("| reverted |");
 
     const mark = await auditMark();
     await person.merge(repository, 1);
@@ -116,7 +116,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     await later(opened, clock, DAY_MS);
     expect((await opened.pulls())[0]?.state).toBe("closed");
     expect(await gitea().commentsOf(opened.repository, 1)).toEqual([
-      expect.stringContaining("Nothing of this is left to offer"),
+      expect.stringContaining("no changes are left to propose"),
     ]);
     expect((await opened.pass()).pullRequest).toBeUndefined();
   });

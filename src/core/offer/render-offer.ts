@@ -123,7 +123,7 @@ function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
     markdownRow([
       `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
       drift.manager === "" ? "unknown" : markdownCode(drift.manager),
-      offers.get(drift)?.state === "reverted" ? "taken back" : "not reverted",
+      offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
       markdownCode(`${file}:${line}`),
     ]),
   );

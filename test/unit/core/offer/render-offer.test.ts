@@ -22,7 +22,7 @@ describe("the texts of a pull request", () => {
 
 | Difference: Git → cluster | Changed by | State | File |
 | --- | --- | --- | --- |
-| \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\` | \`kubectl-edit\` | taken back | \`shop/colours.yaml:7\` |
+| \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\` | \`kubectl-edit\` | reverted | \`shop/colours.yaml:7\` |
 | \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\` | unknown | not reverted | \`shop/colours.yaml:8\` |
 
 ## What to do
