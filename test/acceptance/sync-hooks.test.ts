@@ -149,6 +149,16 @@ describeReal("hook runs", () => {
     expect(stack.agent.stack.status.drift).toEqual([]);
   });
 
+  test.concurrent("helm.sh/resource-policy: keep prevents prunes and policy deletes", async (context) => {
+    const stack = await HookStack.open(context);
+    const keep = { "helm.sh/resource-policy": "keep" };
+    const setup = hookJob("setup", { ...helmHook("pre-install", "hook-succeeded"), ...keep });
+    await stack.commit(setup, secret("a", keep));
+    expect(await stack.sync()).toEqual(["+jobs/setup", "+secrets/login"]);
+    await stack.commit(setup);
+    expect(await stack.sync()).toEqual([]);
+  });
+
   test.concurrent("generateName leaves one Job, however often it runs", async (context) => {
     const stack = await HookStack.open(context);
     await stack.commit(hookJob("migrate-", PRE));

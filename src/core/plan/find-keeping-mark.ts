@@ -24,6 +24,7 @@ const KEEPING: ReadonlyMap<string, (value: string) => boolean> = new Map([
   ["kustomize.toolkit.fluxcd.io/prune", (value: string) => value === "disabled"],
   ["client.lifecycle.config.k8s.io/deletion", (value: string) => value === "detach"],
   ["cli-utils.sigs.k8s.io/on-remove", (value: string) => value === "keep"],
+  ["helm.sh/resource-policy", (value: string) => value.trim().toLowerCase() === "keep"],
   ["argocd.argoproj.io/sync-options", (value: string) => hasOption(value, "Prune=false")],
 ]);
 
