@@ -82,6 +82,11 @@ rules:
     resources: ["secrets"]
     resourceNames: ["lockstep-digest-keys"]
     verbs: ["get", "list", "watch"]
+  # One for each stack that uses Helm, variables or SOPS: see docs/concepts/inputs.md.
+  - apiGroups: [""]
+    resources: ["secrets"]
+    resourceNames: ["lockstep-shop-inputs"]
+    verbs: ["get", "patch", "delete"]
   - apiGroups: [""]
     resources: ["secrets"]
     verbs: ["create"]

@@ -39,9 +39,11 @@ export async function actOnPlan(stack: Stack, plan: Plan, desired: Desired): Pro
   await warnOfRewrite(stack);
   await readStackParent(stack);
   if (!mayWrite(stack)) return NOT_ACTED;
+  const hasWrites = plan.objects.some(({ step }) => step !== undefined);
+  await stack.inputs.record(hasWrites);
   const isRecorded = await recordHooks(stack, plan, isCurrent(stack, plan));
   const { concurrency, ports } = stack.setup;
-  const hasWrites = plan.objects.some(({ step }) => step !== undefined);
+
   if (!hasWrites && !hasOthers(plan)) return NOT_ACTED;
   if (hasWrites) {
     const ids = [...desired.manifests, ...plan.orphans.map(({ ref }) => ref)].map(({ id }) => id);

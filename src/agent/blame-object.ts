@@ -1,4 +1,6 @@
 import { CONTROL_KEYS } from "../core/control-keys.ts";
+import { keepLiveValues } from "../core/inputs/generated-fields.ts";
+import { appliedDigestOf } from "../core/inputs/render-digest.ts";
 import { isMember } from "../core/inventory/is-member.ts";
 import type { Manifest } from "../core/manifest/manifest.ts";
 import { type JsonObject, valueAt } from "../core/object/json.ts";
@@ -16,8 +18,8 @@ import type { Problem } from "../core/problem.ts";
 import { findReleased } from "../core/released/find-released.ts";
 import type { Blame } from "../core/report/blame.ts";
 import type { RefusalStatus } from "../core/report/status-document.ts";
+import { readEarlier } from "./inputs/earlier-manifests.ts";
 import { listAutoscalers } from "./list-autoscalers.ts";
-import { readEarlier } from "./read-earlier.ts";
 import { refreshTip, takeRevision } from "./refresh-source.ts";
 import type { Stack } from "./stack.ts";
 
@@ -83,8 +85,10 @@ async function readGit(
       : await listAutoscalers(ports.cluster, manifest.id.namespace);
   const desired = { manifests: stack.desired?.manifests ?? [] };
   const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
+  const fields = applied.rendering?.generated ?? [];
+  const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
   return {
-    intent: buildIntent(applied, { rules, revision, digest: ports.digest }).body,
+    intent: buildIntent({ ...applied, body }, { rules, revision, digest: ports.digest }).body,
     revision,
     released: findReleased({ id: manifest.id, body: manifest.body, live }, grounds).paths,
   };
@@ -98,9 +102,10 @@ async function readApplied(
 ): Promise<{ readonly applied: Manifest; readonly revision: string }> {
   const newest = { applied: manifest, revision: stack.desired?.revision ?? "" };
   const revision = annotationOf(live, CONTROL_KEYS.revision) ?? "";
-  const isNewest = revision === "" || revision === newest.revision;
+  const digest = appliedDigestOf(live);
+  const isNewest = revision === "" || (revision === newest.revision && digest === manifest.digest);
   if (isNewest || !isMember(live, stack.setup.rules)) return newest;
-  const earlier = await readEarlier(stack, revision);
+  const earlier = await readEarlier(stack, revision, new Map([[objectKey(manifest.id), digest]]));
   if (typeof earlier === "string") return newest;
   const applied = earlier.get(objectKey(manifest.id));
   return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;

@@ -1,8 +1,12 @@
 import type { Association } from "../core/graph/association.ts";
 import { buildGraph } from "../core/graph/build-graph.ts";
 import type { PodTemplates } from "../core/graph/find-pod-specs.ts";
+import { type Digests, withDigest } from "../core/inputs/render-digest.ts";
+import { describeGenerated, withoutIdentities } from "../core/inputs/rendering.ts";
+import { SecretValues } from "../core/inputs/secret-values.ts";
+import type { Variables } from "../core/inputs/substitution.ts";
 import { assembleManifests } from "../core/manifest/assemble-manifests.ts";
-import type { LeftOut, Lint, ScopeOf } from "../core/manifest/manifest.ts";
+import type { LeftOut, Lint, Manifest, ScopeOf } from "../core/manifest/manifest.ts";
 import type {
   FileContent,
   ParsedFile,
@@ -10,7 +14,8 @@ import type {
 } from "../core/manifest/written-manifest.ts";
 import { kindKey, type ObjectKey } from "../core/object/object-id.ts";
 import type { Desired } from "../core/plan/look.ts";
-import type { Problem } from "../core/problem.ts";
+import type { Parsed, Problem } from "../core/problem.ts";
+import type { RenderedFile } from "../core/render/rendered-file.ts";
 import type { VersionPaths } from "../core/rollout/declared-version.ts";
 import { type RenderOptions, renderFiles } from "./render/outputs.ts";
 import { parseRendered } from "./render/parsing.ts";
@@ -29,6 +34,12 @@ export interface CheckOutOptions extends RenderOptions {
   /** Where custom kinds have a pod template. */
   readonly templates?: PodTemplates;
   readonly ownObjects: ReadonlySet<ObjectKey>;
+  /** Or why they cannot be read. */
+  readonly variables?: Parsed<Variables | undefined>;
+  /** Absent when the result will not be applied. */
+  readonly digests?: (needsKey: boolean) => Promise<Digests>;
+  /** Receives the secret values that went into the manifests. */
+  readonly onSecrets?: (secrets: readonly string[]) => void;
   /** What the cluster knows of the kinds that the revision uses. */
   readonly findScopes: (written: readonly WrittenManifest[]) => Promise<ScopeOf>;
 }
@@ -65,11 +76,14 @@ export interface GroupKind {
  * @throws {SourceError} when the repository does not give the commit out.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {
+  if (options.variables?.ok === false) return { ...options.variables, leftOut: [] };
+  const variables = options.variables?.value;
   const markers = options.renderers.flatMap((renderer) => renderer.markers);
   const selected = await selectSource(commit, { ...options, markers });
   const rendered = await renderFiles(commit, [...selected.plain, ...selected.builds], options);
   const parsed: ParsedFile[] = [];
-  for (const file of rendered.files) parsed.push(await parseRendered(file, options));
+  for (const file of rendered.files)
+    parsed.push(await parseRendered(file, options.cache, variables));
   const content = joinContent(parsed);
   const result = await assemble(
     commit,
@@ -80,7 +94,39 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     },
     options,
   );
-  return result.ok ? result : { ...result, retryAtMs: rendered.retryAtMs };
+  const secrets = withoutIdentities(secretsOf(rendered.files, variables), content.manifests);
+  options.onSecrets?.(secrets);
+  const mask = new SecretValues(secrets);
+  if (!result.ok) return mask.maskMessages({ ...result, retryAtMs: rendered.retryAtMs });
+  const { desired, ...remarks } = result.value;
+  const refused = new Map(mask.maskMessages([...desired.graph.refused]));
+  const manifests = await withDigests(desired.manifests, options);
+  return {
+    ok: true,
+    value: {
+      ...mask.maskMessages(remarks),
+      desired: { ...desired, manifests, graph: { ...desired.graph, refused } },
+    },
+  };
+}
+
+function secretsOf(
+  files: readonly RenderedFile[],
+  variables: Variables | undefined,
+): readonly string[] {
+  const fromVariables =
+    variables?.secretNames.flatMap((name) => variables.values[name] ?? []) ?? [];
+  return [...new Set([...files.flatMap(({ secrets = [] }) => secrets), ...fromVariables])];
+}
+
+async function withDigests(
+  manifests: readonly Manifest[],
+  options: CheckOutOptions,
+): Promise<readonly Manifest[]> {
+  const digests = await options.digests?.(
+    manifests.some(({ rendering }) => rendering?.isSensitive === true),
+  );
+  return digests === undefined ? manifests : manifests.map((each) => withDigest(each, digests));
 }
 
 /** With problems, what can be read is still looked through, so that nobody has to come back for the next ones. */
@@ -104,7 +150,12 @@ async function assemble(
     ];
     return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), leftOut };
   }
-  const lints = [...content.lints, ...assembled.value.lints, ...graph.lints];
+  const lints = [
+    ...manifests.flatMap(describeGenerated),
+    ...content.lints,
+    ...assembled.value.lints,
+    ...graph.lints,
+  ];
   const unknownKinds = kindsOf(written).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph };
   return { ok: true, value: { desired, lints, leftOut, unknownKinds } };

@@ -5,6 +5,7 @@ import { countText } from "../core/wording/count-text.ts";
 import { shortCommit } from "../core/wording/short-commit.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import { checkOut, type GroupKind } from "./check-out.ts";
+import { VariableSources } from "./inputs/variable-sources.ts";
 import { describeCheckOut } from "./refresh-source.ts";
 import { openSourceCache, type SourceCache } from "./source-cache.ts";
 import type { SiblingSetup, Stack } from "./stack.ts";
@@ -27,12 +28,20 @@ export async function readClosedSibling(stack: Stack, sibling: SiblingSetup): Pr
     const before = closed.desired;
     closed.desired = undefined;
     const tip = await closed.source.findTip();
-    if (before?.revision === tip && closed.unknownKinds.length === 0) {
+    if (
+      before?.revision === tip &&
+      closed.unknownKinds.length === 0 &&
+      sibling.config.substitute === undefined
+    ) {
       closed.desired = before;
       return;
     }
     const { cluster, clock } = stack.setup.ports;
-    const parsed = await checkOut(tip, describeCheckOut(sibling, { ...closed, cluster, clock }));
+    const variables = await new VariableSources(sibling.config, cluster).read();
+    const parsed = await checkOut(tip, {
+      ...describeCheckOut(sibling, { ...closed, cluster, clock }),
+      variables,
+    });
     if (!parsed.ok) {
       tell(stack, sibling, { code: "problem", message: describeProblems(tip, parsed.problems) });
       return;

@@ -21,9 +21,9 @@ import { findSiblings } from "./find-siblings.ts";
 import { findSuspension } from "./find-suspension.ts";
 import { rememberSource } from "./follow-sources.ts";
 import { readHookRecord } from "./hook-record.ts";
+import { readEarlier } from "./inputs/earlier-manifests.ts";
 import { mayWrite } from "./may-write.ts";
 import { observeStack } from "./observe-stack.ts";
-import { readEarlier } from "./read-earlier.ts";
 import { refreshTip } from "./refresh-source.ts";
 import type { Stack } from "./stack.ts";
 import { readStackParent } from "./write-parent.ts";
@@ -85,11 +85,11 @@ export async function decidePass(
     versions: new Map(stack.versions.entries()),
     memory: stack.memory,
   };
-  let plan = planPass(look);
+  let plan = planPass(stack.generated.keepIn(look));
   for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
     // oxlint-disable-next-line no-await-in-loop -- each round asks what the answers of the one before made askable
     look = await addAnswers(stack, look, plan.questions);
-    plan = planPass(look);
+    plan = planPass(stack.generated.keepIn(look));
   }
   forgetOutside(stack, plan);
   keepJudgements(stack, plan, look);
@@ -203,13 +203,17 @@ async function answerEarlier(
   const answers = new Map<string, EarlierManifest>();
   for (const [commit, group] of groupBy(asked, (each) => each.commit)) {
     // oxlint-disable-next-line no-await-in-loop -- one commit after the other: they share the parse cache
-    const manifests = await readEarlier(stack, commit);
-    for (const { ref } of group) {
+    const manifests = await readEarlier(
+      stack,
+      commit,
+      new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest])),
+    );
+    for (const { ref, digest } of group) {
       const key = objectKey(ref.id);
       const answer = typeof manifests === "string" ? manifests : (manifests.get(key) ?? "lost");
-      answers.set(manifestAtKey(key, commit), answer);
+      answers.set(manifestAtKey(key, commit, digest), answer);
       const kept = typeof answer === "string" ? { ttl: MISSING_MS[answer] } : {};
-      stack.earlier.set(manifestAtKey(key, commit), answer, kept);
+      stack.earlier.set(manifestAtKey(key, commit, digest), answer, kept);
     }
   }
   return answers;

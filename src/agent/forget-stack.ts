@@ -5,6 +5,7 @@ import { resourceVersionOf, uidOf } from "../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../core/object/object-id.ts";
 import type { ReleasedObject } from "../core/report/release-document.ts";
 import { explainRefusedRelease } from "./explain-refused-release.ts";
+import { inputsSecretId, isInputsSecret } from "./inputs/input-history.ts";
 import { earlierParents, readEarlierParent, readOwnParent } from "./leaving-parents.ts";
 import type { LeavingStack } from "./leaving-stack.ts";
 
@@ -55,7 +56,22 @@ function removals(stack: LeavingStack): readonly Removal[] {
     const id = leaseId(parent.namespace, each);
     return { id, remove: async () => ports.lease.remove(id.name) };
   });
-  return [...earlier, own, ...leases];
+  const inputs = [...earlierParents(stack), parent].map(inputsSecretId).map((id) => ({
+    id,
+    remove: async () => deleteParent(stack, id, async () => readInputsSecret(stack, id)),
+  }));
+  return [...inputs, ...earlier, own, ...leases];
+}
+
+/** A stack of plain manifests has none, and needs no permission to read it. */
+async function readInputsSecret(
+  { ports }: LeavingStack,
+  id: ObjectId,
+): Promise<JsonObject | undefined> {
+  const sighting = await ports.cluster.read({ id, apiVersion: "v1" });
+  return sighting.kind === "present" && isInputsSecret(sighting.object)
+    ? sighting.object
+    : undefined;
 }
 
 /** Exactly the version that was read, which is ours. @throws {ClusterError} */

@@ -21,6 +21,7 @@ export function forgetParent(stack: Stack): void {
 export function forgetRevision(stack: Stack): void {
   stack.tip = "";
   stack.desired = undefined;
+  stack.inputs.deactivate();
   stack.problems = [];
   stack.refusedTip = "";
 }

@@ -8,6 +8,8 @@ import type { StackStatus } from "../core/report/status-document.ts";
 import { resumeOffers, settleOffer } from "./deliver-offer.ts";
 import { flushReport, resumeReport } from "./deliver-report.ts";
 import { holdsStack } from "./holds-stack.ts";
+import { GeneratedValues } from "./inputs/generated-values.ts";
+import { StackInputs } from "./inputs/stack-inputs.ts";
 import { openOfferDesk } from "./offer-desk.ts";
 import { readStatus } from "./read-status.ts";
 import { openReportDesk } from "./report-desk.ts";
@@ -33,6 +35,10 @@ export function openStack(setup: StackSetup): Stack {
       bells.wakeUp.ring();
     }),
     cache: openSourceCache(),
+    inputs: new StackInputs(setup, () => {
+      bells.wakeUp.ring();
+    }),
+    generated: new GeneratedValues(),
     tip: "",
     desired: undefined,
     problems: [],
@@ -131,6 +137,7 @@ export async function readStoredStatus(stack: Stack): Promise<StackStatus | unde
 /** Ends what the stack follows. A report that is being delivered is delivered first. */
 export async function closeStack(stack: Stack): Promise<void> {
   closeView(stack.view);
+  stack.inputs.close();
   stack.setup.family.delete(stack.setup.config.name);
   stack.stopStatusTimer();
   await flushReport(stack);

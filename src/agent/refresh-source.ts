@@ -10,6 +10,7 @@ import { shortCommit } from "../core/wording/short-commit.ts";
 import type { ClusterPort } from "../ports/cluster-port.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import { type CheckOutOptions, checkOut, type GroupKind, kindsOf } from "./check-out.ts";
+import type { InputOptions } from "./inputs/stack-inputs.ts";
 import type { Stack, StackPorts, StackSetup } from "./stack.ts";
 import { readStackParent } from "./write-parent.ts";
 
@@ -47,31 +48,37 @@ export async function takeRevision(stack: Stack): Promise<void> {
 }
 
 async function takeTurn(stack: Stack): Promise<void> {
-  if (await isAnyServed(stack)) await tryRevision(stack, stack.desired?.revision ?? stack.tip);
-  if (stack.tip === stack.desired?.revision) {
+  const { inputs } = stack;
+  if (await inputs.refresh(stack.tip)) stack.refusedTip = "";
+  if (stack.desired !== undefined && (await isAnyServed(stack)))
+    await tryRevision(stack, stack.desired.revision, await inputs.lastGood());
+  if (stack.tip === stack.desired?.revision && inputs.areActive) {
     // Also after a bad tip: the branch was set back, and what was wrong with it is nobody's news any more.
     stack.problems = [];
     stack.refusedTip = "";
     return;
   }
-  if (stack.tip !== "") await tryRevision(stack, stack.tip);
+  if (stack.tip !== "") await tryRevision(stack, stack.tip, inputs.current);
   if (stack.desired !== undefined) return;
   const { content } = await readStackParent(stack);
-  if (content.revision === "" || content.revision === stack.tip) return;
-  await tryRevision(stack, content.revision);
+  if (content.revision === "") return;
+  const lastGood = await inputs.lastGood();
+  if (content.revision !== stack.tip || lastGood !== inputs.current)
+    await tryRevision(stack, content.revision, lastGood);
 }
 
 /** Checks a commit out. Its problems are kept only when it is the tip: those of an older one are nobody's news. */
-async function tryRevision(stack: Stack, commit: string): Promise<void> {
-  const isTip = commit === stack.tip;
+async function tryRevision(stack: Stack, commit: string, inputs: InputOptions): Promise<void> {
+  const isTip = commit === stack.tip && inputs === stack.inputs.current;
   if (isTip && stack.refusedTip === commit && !isRetryDue(stack)) return;
   try {
-    const parsed = await checkOut(commit, checkOutOptions(stack));
+    const parsed = await checkOut(commit, checkOutOptions(stack, inputs));
     if (parsed.ok) {
       const { message } = await stack.setup.ports.source.readCommit(commit);
       const isConfirmed = confirmsPrune(message, stack.setup.config.name);
       stack.confirmedRevision = isConfirmed ? commit : "";
       stack.desired = parsed.value.desired;
+      stack.inputs.activate(stack.desired, inputs);
       stack.lints = parsed.value.lints;
       stack.leftOut = parsed.value.leftOut;
       stack.unknownKinds = parsed.value.unknownKinds;
@@ -157,8 +164,8 @@ async function findRewrite(
 }
 
 /** How a stack reads a commit. */
-export function checkOutOptions({ cache, setup }: Stack): CheckOutOptions {
-  return describeCheckOut(setup, { ...setup.ports, cache });
+export function checkOutOptions({ cache, setup }: Stack, inputs: InputOptions): CheckOutOptions {
+  return { ...describeCheckOut(setup, { ...setup.ports, cache }), ...inputs };
 }
 
 /** How a commit of a stack is read, be the stack open or not. */
@@ -174,7 +181,7 @@ export function describeCheckOut(
     cache: read.cache,
     renderers,
     helm: config.helm,
-    capabilities: async () => undefined,
+    capabilities: async () => cluster.readCapabilities(false),
     now: () => read.clock.now(),
     path: config.source.path,
     reportsPath: config.reports.path,

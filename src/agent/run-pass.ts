@@ -132,7 +132,8 @@ async function runWholePass(stack: Stack, options: PassOptions): Promise<Untimed
   const previous = stack.status;
   const { isPreview } = options;
   const { status, ...found } = summarize(stack, decided, { results, acted, isPreview });
-  stack.status = status;
+  const { objects, refusals, lints } = status;
+  stack.status = { ...status, ...stack.inputs.secrets.maskMessages({ objects, refusals, lints }) };
   if (acts) await recordPass(stack, { plan: decided.plan, previous, ...found });
   const steps = listSteps(acted);
   const hasWritten = steps.some(({ kind }) => kind === "written");

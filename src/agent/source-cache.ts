@@ -1,4 +1,5 @@
 import { LRUCache } from "lru-cache";
+import type { Variables } from "../core/inputs/substitution.ts";
 import type { LeftOut } from "../core/manifest/manifest.ts";
 import type { ParsedFile } from "../core/manifest/written-manifest.ts";
 import type { RenderedFile } from "../core/render/rendered-file.ts";
@@ -14,7 +15,10 @@ const TEXT_MAX = 64 * 2 ** 20;
 export interface SourceCache {
   /** By the key of the render job. */
   readonly renders: LRUCache<string, readonly RenderedFile[]>;
-  readonly parsed: WeakMap<RenderedFile, ParsedFile>;
+  readonly parsed: WeakMap<
+    RenderedFile,
+    { readonly variables: Variables | undefined; readonly result: ParsedFile }
+  >;
   readonly backoff: Backoff;
   /** What files that no renderer reads were found to be, by path and blob id. */
   readonly unread: LRUCache<string, readonly LeftOut[]>;

@@ -31,6 +31,8 @@ import type { Renderer } from "../ports/renderer.ts";
 import type { SourcePort } from "../ports/source-port.ts";
 import type { OutsideAnswer } from "./ask-outside.ts";
 import type { ClosedSibling } from "./closed-sibling.ts";
+import type { GeneratedValues } from "./inputs/generated-values.ts";
+import type { StackInputs } from "./inputs/stack-inputs.ts";
 import type { OfferDesk } from "./offer-desk.ts";
 import type { ReportDesk } from "./report-desk.ts";
 import type { SourceCache } from "./source-cache.ts";
@@ -97,6 +99,8 @@ export interface Stack {
   /** By kind: the apiVersion at which autoscalers are served; empty when they are not. */
   readonly autoscalerVersions: Map<string, string>;
   readonly cache: SourceCache;
+  readonly inputs: StackInputs;
+  readonly generated: GeneratedValues;
   /** The branch's tip as last seen; empty before the first look. */
   tip: string;
   /** What is in force: the last good revision. */

@@ -1,4 +1,5 @@
 import { type CheckOut, checkOut } from "../agent/check-out.ts";
+import { configuredVariables } from "../agent/inputs/variable-sources.ts";
 import { openSourceCache } from "../agent/source-cache.ts";
 import type { AgentConfig, StackConfig } from "../core/config/agent-config.ts";
 import { compileTemplates } from "../core/restart/compile-templates.ts";
@@ -15,6 +16,12 @@ export async function checkOutAll(
 ): Promise<readonly CheckOut[]> {
   return Promise.all(
     stacks.map(async (stack) => {
+      const variables = configuredVariables(stack);
+      if (variables?.isIncomplete === true)
+        outside.log.warn(
+          "substitute.from is not read without a cluster; run lockstep plan to check for unset variables",
+          { stack: stack.name },
+        );
       const source = local?.get(stack) ?? outside.openSource(config, stack);
       try {
         return await checkOut(await source.findTip(), {
@@ -22,6 +29,7 @@ export async function checkOutAll(
           cache: openSourceCache(),
           renderers: outside.openRenderers(config, stack),
           helm: stack.helm,
+          variables: { ok: true, value: variables },
           capabilities: async () => undefined,
           now: outside.now,
           path: stack.source.path,

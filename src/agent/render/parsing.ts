@@ -1,3 +1,5 @@
+import { markRendering } from "../../core/inputs/rendering.ts";
+import type { Variables } from "../../core/inputs/substitution.ts";
 import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import type { SourceCache } from "../source-cache.ts";
@@ -6,13 +8,19 @@ import { parseFileAsync } from "../source-files.ts";
 /** Parses a renderer's output. The result is cached for as long as the output is. */
 export async function parseRendered(
   file: RenderedFile,
-  { cache }: { readonly cache: SourceCache },
+  cache: SourceCache,
+  stackVariables: Variables | undefined,
 ): Promise<ParsedFile> {
+  const variables = /\$[${]/.test(file.text) ? stackVariables : undefined;
   const known = cache.parsed.get(file);
-  if (known !== undefined) return known;
-  const parsed = await parseFileAsync(file);
+  if (known !== undefined && known.variables === variables) return known.result;
+  const { path, secondText } = file;
+  const first = await parseFileAsync(file, variables);
+  const second =
+    secondText === undefined ? first : await parseFileAsync({ path, text: secondText }, variables);
+  const parsed = markRendering(file, first, second);
   const result = file.isBuilt === true ? asBuilt(parsed) : parsed;
-  cache.parsed.set(file, result);
+  cache.parsed.set(file, { variables, result });
   return result;
 }
 

@@ -1,3 +1,4 @@
+import type { Variables } from "../inputs/substitution.ts";
 import { isJsonList } from "../object/json.ts";
 import type { Problem } from "../problem.ts";
 import type { LeftOut, Lint, SourceFile } from "./manifest.ts";
@@ -16,21 +17,24 @@ const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
 
 /**
  * Reads the Kubernetes objects of one file, YAML or JSON, of any number of documents. Documents
- * that are no Kubernetes objects are left out. Never throws. Depends on nothing but the file, so
+ * that are no Kubernetes objects are left out. Never throws. Depends on nothing but its arguments, so
  * the answer can be kept per blob.
  *
  * @returns All problems of the file, each with `path:line:column`. Of a file with a problem
  * nothing may be applied.
  */
-export function parseFile(file: SourceFile): ParsedFile {
-  const steps = parseFileInSteps(file);
+export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
+  const steps = parseFileInSteps(file, variables);
   for (let step = steps.next(); ; step = steps.next()) {
     if (step.done === true) return step.value;
   }
 }
 
 /** `parseFile` with a pause after each document. */
-export function* parseFileInSteps(file: SourceFile): Generator<void, ParsedFile> {
+export function* parseFileInSteps(
+  file: SourceFile,
+  variables?: Variables,
+): Generator<void, ParsedFile> {
   const unreadable = wholeFileProblem(file);
   if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
   const { path, text } = file;
@@ -39,18 +43,19 @@ export function* parseFileInSteps(file: SourceFile): Generator<void, ParsedFile>
   if (forbidden !== undefined) return refuse(forbidden, { file, isMentioned });
   const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
   if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return joinReadings(yield* readDocuments(file, { isMentioned }), path);
+  return joinReadings(yield* readDocuments(file, { isMentioned }, variables), path);
 }
 
 /** Ends with the first document that is broken where no object can be meant, or when there are problems enough. */
 function* readDocuments(
   file: SourceFile,
   { isMentioned }: { readonly isMentioned: boolean },
+  variables: Variables | undefined,
 ): Generator<void, readonly DocumentReading[]> {
   const readings: DocumentReading[] = [];
   let count = 0;
   for (const document of parseYaml(file.text)) {
-    const reading = readDocument(document, { file, isMentioned });
+    const reading = readDocument(document, { file, isMentioned }, variables);
     readings.push(reading);
     count += reading.problems.length;
     if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
@@ -118,6 +123,7 @@ function findForbidden(text: string): YamlProblem | undefined {
 function readDocument(
   document: YamlDocument,
   { file, isMentioned }: { readonly file: SourceFile; readonly isMentioned: boolean },
+  variables: Variables | undefined,
 ): DocumentReading {
   const problems = documentProblems(document, file);
   const nothing = { manifests: [], lints: [], problems: [], isStray: true };
@@ -128,7 +134,7 @@ function readDocument(
   }
   const { value } = document;
   if (!isObjectLike(value)) return readStray(document, file);
-  const objects = parseObject(value, { file: file.path, placeOf: document.placeOf });
+  const objects = parseObject(value, { file: file.path, placeOf: document.placeOf, variables });
   return {
     ...objects,
     lints: [...documentLints(document, file), ...objects.lints],

@@ -1,4 +1,5 @@
 import { findExclusion } from "../hooks/annotations.ts";
+import { substitute, type Variables } from "../inputs/substitution.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -30,6 +31,7 @@ export interface ParsedObjects {
 /** Where a value came from. */
 export interface ValueSource {
   readonly file: string;
+  readonly variables?: Variables | undefined;
   readonly placeOf: (steps: readonly Step[]) => TextPlace;
 }
 
@@ -76,7 +78,7 @@ function respell(steps: readonly Step[], misspelt: ReadonlyMap<string, string>):
 
 function parseMended(value: JsonObject, source: ValueSource): ParsedObjects {
   const items = itemsOf(value);
-  if (items === undefined) return parseSingle(value, source);
+  if (items === undefined) return parseSubstituted(value, source);
   if (!isJsonList(items)) {
     return { ...NOTHING, problems: [problemAt(source, ["items"], "items is not a list")] };
   }
@@ -113,6 +115,18 @@ function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
 
 function below(source: ValueSource, index: number): ValueSource {
   return { ...source, placeOf: (steps) => source.placeOf(["items", index, ...steps]) };
+}
+
+function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjects {
+  if (source.variables === undefined || findExclusion(written) !== undefined)
+    return parseSingle(written, source);
+  const { value, faults, isChanged, usesSecret } = substitute(written, source.variables);
+  const problems = faults.map(({ path, ...fault }) => ({ where: whereOf(source, path), ...fault }));
+  if (problems.length > 0) return { ...NOTHING, problems };
+  const parsed = parseSingle(value, source);
+  if (!isChanged) return parsed;
+  const rendering = { generated: [], isSensitive: usesSecret };
+  return { ...parsed, manifests: parsed.manifests.map((each) => ({ ...each, rendering })) };
 }
 
 function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {

@@ -69,6 +69,7 @@ const PREFIXES: readonly {
   ].map((prefix) => ({ field: ["metadata", "annotations"], prefix, why: "is set by Kubernetes" })),
   ...[
     { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
+    { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.rendered },
     { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },
   ].map((each) => ({ ...each, why: "is reserved for Lockstep" })),
 ];

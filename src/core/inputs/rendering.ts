@@ -1,0 +1,134 @@
+import { CONTROL_KEYS } from "../control-keys.ts";
+import type { Lint, Manifest } from "../manifest/manifest.ts";
+import { pathText } from "../manifest/path-text.ts";
+import type { ParsedFile, WrittenManifest } from "../manifest/written-manifest.ts";
+import type { JsonObject } from "../object/json.ts";
+import { annotationOf } from "../object/live-object.ts";
+import { kindKey, objectKey } from "../object/object-id.ts";
+import type { Problem } from "../problem.ts";
+import type { RenderedFile } from "../render/rendered-file.ts";
+import { findGeneratedFields, type GeneratedField, setField } from "./generated-fields.ts";
+import { SecretValues } from "./secret-values.ts";
+
+/** Kinds that run once, so that nothing refers to them by name. */
+const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
+
+/** Notes on each manifest of a file which fields are generated, and whether it holds secret values. */
+export function markRendering(
+  file: RenderedFile,
+  first: ParsedFile,
+  second: ParsedFile,
+): ParsedFile {
+  const { hasExternalInputs = false, secrets, secondText } = file;
+  if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined))
+    return first;
+  if (!second.ok) return second;
+  const { manifests } = first.value;
+  const others = pairUp(manifests, second.value.manifests);
+  if (others === undefined)
+    return { ok: false, problems: [unstableNames(file.path)], rest: manifests };
+  const values = new SecretValues(withoutIdentities(secrets ?? [], manifests));
+  const marked = manifests.map((manifest, index) => {
+    const other = others[index] ?? manifest;
+    const stable = withStableName(manifest, other);
+    const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body);
+    const holdsSecret =
+      secrets !== undefined &&
+      (file.isBuilt !== true ||
+        kindKey(manifest.id) === "Secret" ||
+        values.occursIn(manifest.body));
+    const isSensitive = holdsSecret || manifest.rendering?.isSensitive === true;
+    return {
+      ...stable,
+      body: withRestarts(stable.body, generated),
+      rendering: { generated, isSensitive },
+    };
+  });
+  return { ok: true, value: { ...first.value, manifests: marked } };
+}
+
+/** SOPS may encrypt a whole manifest, but kinds and names appear in every output. */
+export function withoutIdentities(
+  secrets: readonly string[],
+  manifests: readonly WrittenManifest[],
+): readonly string[] {
+  if (secrets.length === 0) return secrets;
+  const identities = new Set(
+    manifests.flatMap(({ id, apiVersion }) => [apiVersion, id.kind, id.namespace, id.name]),
+  );
+  return secrets.filter((secret) => !identities.has(secret));
+}
+
+/** The second render's object for each of the first; `undefined` when they differ in more than the names of tasks. */
+function pairUp(
+  first: readonly WrittenManifest[],
+  second: readonly WrittenManifest[],
+): readonly WrittenManifest[] | undefined {
+  const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
+  const pairs = first.map(({ id }, index) => {
+    const same = second[index];
+    if (same === undefined || objectKey(same.id) === objectKey(id)) return same;
+    return (
+      byKey.get(objectKey(id)) ??
+      (TASK_KINDS.has(kindKey(id)) && same.id.kind === id.kind ? same : undefined)
+    );
+  });
+  return first.length === second.length && pairs.every((each) => each !== undefined)
+    ? pairs
+    : undefined;
+}
+
+function unstableNames(where: string): Problem {
+  return {
+    where,
+    what: "the objects have other names on each render, so each render would replace them",
+    expected: "names without random or time-based parts",
+  };
+}
+
+/** A chart gives a Job a random suffix to have it run again. Without the suffix it runs again when it changes. */
+function withStableName(manifest: WrittenManifest, other: WrittenManifest): WrittenManifest {
+  if (manifest.id.name === other.id.name) return manifest;
+  const parts = manifest.id.name.split("-");
+  const otherParts = other.id.name.split("-");
+  const stem = parts
+    .slice(
+      0,
+      parts.findIndex((part, index) => part !== otherParts[index]),
+    )
+    .join("-");
+  const name = stem.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();
+  const body = withDefault(
+    setField(manifest.body, ["metadata", "name"], name),
+    CONTROL_KEYS.recreate,
+    "allowed",
+  );
+  return { ...manifest, id: { ...manifest.id, name }, body };
+}
+
+/** A checksum over a generated value is kept too, so it no longer rolls the pods when the rest of their Secret changes. */
+function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
+  const hasKeptChecksum = generated.some(({ path }) =>
+    /^spec\.template\.metadata\.annotations\..*(?:checksum|hash)/i.test(path.join(".")),
+  );
+  return hasKeptChecksum ? withDefault(body, CONTROL_KEYS.restart, "on") : body;
+}
+
+function withDefault(body: JsonObject, annotation: string, value: string): JsonObject {
+  return setField(
+    body,
+    ["metadata", "annotations", annotation],
+    annotationOf(body, annotation) ?? value,
+  );
+}
+
+export function describeGenerated({ id, place, rendering }: Manifest): readonly Lint[] {
+  const paths = rendering?.generated.map(({ path }) => pathText(path)) ?? [];
+  if (paths.length === 0) return [];
+  return [
+    {
+      where: place.file,
+      what: `${objectKey(id)}: live values are kept for the fields generated on each render: ${paths.join(", ")}`,
+    },
+  ];
+}
