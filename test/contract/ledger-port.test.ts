@@ -155,7 +155,7 @@ describe.each([
   test("refuses the source branch", async () => {
     const { url } = await world.makeRepository();
     expect(() => world.openLedger(url, { ledgerBranch: "main" })).toThrow(
-      /the branch that is synced/,
+      /to the source branch main/,
     );
   });
 
