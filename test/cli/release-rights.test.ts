@@ -111,7 +111,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     const released = await run("release", "shop");
     expect(released.code).toBe(3);
     expect(released.stdout).toMatch(
-      /refused ConfigMap: .*cannot list resource "configmaps".*; grant the permission, or retry as a user who has it/,
+      /failed ConfigMap: .*cannot list resource "configmaps".*; grant the permission, or retry as a user who has it/,
     );
     expect(await entries(SKY)).toContain("lockstep Apply");
     expect(await entries(WEB)).not.toContain("lockstep Apply");

@@ -109,7 +109,7 @@ test("a last line with any damaged byte is left out, and cut off on disk", () =>
     expect([revision, intactBytes]).toEqual([3, start]);
   }
   for (const at of somePlaces(start, bytes.length)) {
-    expect(reopen(folderWith(damagedAt(bytes, at)))).toContain("3: a/x=1@2 a/y=ü@3 (Cut");
+    expect(reopen(folderWith(damagedAt(bytes, at)))).toContain("3: a/x=1@2 a/y=ü@3 (Truncated");
   }
 });
 
