@@ -4,13 +4,13 @@ import { once } from "node:events";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
 import { freePorts } from "../real/free-ports.ts";
 import { eventually } from "../support/eventually.ts";
+import { launchChromium } from "../support/page-browser.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-const browser = await chromium.launch({ executablePath: "/usr/bin/chromium" });
+const browser = await launchChromium();
 const folder = await mkdtemp(join(tmpdir(), "lockstep-screenshot-"));
 const [port, probes] = await freePorts(2);
 const config = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
