@@ -157,7 +157,7 @@ async function assemble(
     ...graph.lints,
   ];
   const unknownKinds = kindsOf(written).filter((kind) => scopeOf(kind) === undefined);
-  const desired = { revision: commit, manifests, graph };
+  const desired = { revision: commit, manifests, graph, skipped: assembled.value.skipped };
   return { ok: true, value: { desired, lints, leftOut, unknownKinds } };
 }
 

@@ -1,5 +1,13 @@
 /** A line of a generated string: fixed text, or a generated value with the fixed text around it. */
-type Line = string | { readonly before: string; readonly value: string; readonly after: string };
+type Line =
+  | string
+  | {
+      readonly before: string;
+      readonly value: string;
+      readonly after: string;
+      /** The fixed words inside `value`, when it spans several generated values. */
+      readonly between?: readonly string[];
+    };
 
 /** A string that differs between two renders, split so that its fixed parts still follow Git. */
 export type TextPattern = readonly Line[];
@@ -40,7 +48,17 @@ function compareLines(line: string, other: string): Line {
   while (end < room && line.at(-end - 1) === other.at(-end - 1)) end += 1;
   const [before = ""] = BEFORE.exec(line.slice(0, start).replace(/-----BEGIN .*/s, "")) ?? [];
   const [after = ""] = AFTER.exec(line.slice(line.length - end).replace(/^.*-----/s, "")) ?? [];
-  return { before, value: line.slice(before.length, line.length - after.length), after };
+  const [value = "", otherValue = ""] = [line, other].map((each) =>
+    each.slice(before.length, each.length - after.length),
+  );
+  const otherWords = new Set(wordsOf(otherValue));
+  const shared = wordsOf(value).filter((word) => otherWords.has(word));
+  const hasKey = shared.some((word) => /[A-Za-z_]{3}["']?[:=]$/.test(word));
+  return { before, value, after, between: hasKey ? shared : [] };
+}
+
+function wordsOf(text: string): readonly string[] {
+  return text.match(/[\w+/.-]+(?:["']?[:=])?/g) ?? [];
 }
 
 export function generatedValues(pattern: TextPattern): readonly string[] {
@@ -62,7 +80,17 @@ export function findLiveValues(pattern: TextPattern, live: string): readonly str
   return values.every((value) => value !== undefined) ? values : undefined;
 }
 
-function cutValue(rest: string, { value, after }: Exclude<Line, string>): string | undefined {
+function cutValue(
+  rest: string,
+  { value, after, between = [] }: Exclude<Line, string>,
+): string | undefined {
+  if (between.length > 0) {
+    const fixed = new Set(between);
+    const [words = [], rendered = []] = [rest, value + after].map((text) =>
+      wordsOf(text).map((word) => (fixed.has(word) ? word : "")),
+    );
+    if (words.join() !== rendered.join()) return undefined;
+  }
   if (rest[value.length] === after.charAt(0)) return rest.slice(0, value.length);
   return rest.endsWith(after) ? rest.slice(0, rest.length - after.length) : undefined;
 }
