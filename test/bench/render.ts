@@ -121,8 +121,9 @@ async function sample(
   const [bareMs] = await timed(async () => execFileSync(program, BARE_ARGS[tool], bare));
   const startedAtFirst = startedPrograms;
   const [renderMs, { files, problems }] = await timed(async () => render(first));
-  if (files.length === 0 || startedPrograms === startedAtFirst)
+  if (files.length === 0 || startedPrograms === startedAtFirst) {
     throw new Error(`nothing was rendered: ${JSON.stringify(problems)}`);
+  }
   const [parseMs] = await timed(async () => files.map((file) => parseFile(file)));
   const startedBefore = startedPrograms;
   const [unrelatedMs] = await timed(async () => render(unrelated));
@@ -141,8 +142,9 @@ function filesFor(tool: Tool, objects: number): Record<string, string> {
   const names = Array.from({ length: objects }, (_, index) => `web-${index}`);
   const resources = "{ requests: { cpu: 100m, memory: 64Mi } }";
   const files: Record<string, string> = {};
-  for (let index = 0; index < OTHER_FILES; index += 1)
+  for (let index = 0; index < OTHER_FILES; index += 1) {
     files[`other/${index % 100}/${index}.yaml`] = `a: ${index}`;
+  }
   if (tool === "helm") {
     files["app/Chart.yaml"] = "apiVersion: v2\nname: shop\nversion: 1.0.0";
     files["app/values.yaml"] = `resources: ${resources}`;

@@ -113,9 +113,9 @@ export async function folderWith(files: Files): Promise<string> {
   for (const [name, content] of Object.entries(files)) {
     const path = join(folder, name);
     await mkdir(dirname(path), { recursive: true });
-    if (typeof content === "string" || Buffer.isBuffer(content))
+    if (typeof content === "string" || Buffer.isBuffer(content)) {
       await writeFile(path, content, { mode: 0o700 });
-    else if ("symlink" in content) await symlink(content.symlink, path);
+    } else if ("symlink" in content) await symlink(content.symlink, path);
   }
   return folder;
 }

@@ -58,7 +58,7 @@ export async function renderFiles(
     ),
   }));
   const results = await mapAll(withoutParts(prepared), async ({ path, job }) =>
-    job instanceof RenderError ? job : orError(path, runCached(job, options)),
+    job instanceof RenderError ? job : orError(path, runCached(path, job, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
   return {
@@ -91,14 +91,13 @@ function withoutParts(prepared: readonly Prepared[]): readonly Prepared[] {
 }
 
 async function runCached(
+  path: string,
   job: RenderJob,
   { cache, now }: RenderOptions,
 ): Promise<readonly RenderedFile[]> {
-  const known = cache.renders.get(job.key);
-  if (known !== undefined) return known;
-  const files = await cache.backoff.attempt(job.key, now, async () => job.run());
-  cache.renders.set(job.key, files);
-  return files;
+  return cache.renders.get(path, job.key, async () =>
+    cache.backoff.attempt(job.key, now, async () => job.run()),
+  );
 }
 
 async function orError<Result>(

@@ -14,10 +14,12 @@ export async function parseRendered(
   const variables = /\$[${]/.test(file.text) ? stackVariables : undefined;
   const known = cache.parsed.get(file);
   if (known !== undefined && known.variables === variables) return known.result;
-  const { path, secondText } = file;
+  const { secondText } = file;
   const first = await parseFileAsync(file, variables);
   const second =
-    secondText === undefined ? first : await parseFileAsync({ path, text: secondText }, variables);
+    secondText === undefined
+      ? first
+      : await parseFileAsync({ ...file, text: secondText }, variables);
   const parsed = markRendering(file, first, second);
   const result = file.isBuilt === true ? asBuilt(parsed) : parsed;
   cache.parsed.set(file, { variables, result });

@@ -8,6 +8,8 @@ export interface SourceFile {
   /** Path from the repository's root, `/` between folders. */
   readonly path: string;
   readonly text: string;
+  /** A key that is repeated with another value is a warning, not an error, and the last one wins. */
+  readonly allowsRepeatedKeys?: boolean;
 }
 
 /** Where a manifest begins: line and column count from 1. */

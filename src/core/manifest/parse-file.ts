@@ -145,20 +145,27 @@ function readDocument(
   };
 }
 
-function documentProblems(document: YamlDocument, { path }: SourceFile): readonly Problem[] {
+function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): boolean {
+  // A repeated kind or metadata suggests a missing `---`, which would drop an object.
+  const isOverride =
+    repeatedKey !== undefined && repeatedKey !== "kind" && repeatedKey !== "metadata";
+  return isHarmless === true || (isOverride && file.allowsRepeatedKeys === true);
+}
+
+function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
   return document.problems
-    .filter(({ isHarmless }) => isHarmless !== true)
+    .filter((each) => !isWarning(each, file))
     .map(({ what, expected, ...place }) => ({
-      where: whereOf(path, place),
+      where: whereOf(file.path, place),
       what,
       expected,
     }));
 }
 
-function documentLints(document: YamlDocument, { path }: SourceFile): readonly Lint[] {
+function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[] {
   return document.problems
-    .filter(({ isHarmless }) => isHarmless === true)
-    .map((each) => ({ where: whereOf(path, each), what: each.what }));
+    .filter((each) => isWarning(each, file))
+    .map((each) => ({ where: whereOf(file.path, each), what: each.what }));
 }
 
 function readStray({ value, placeOf }: YamlDocument, { path }: SourceFile): DocumentReading {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { parseFile } from "../../../src/core/manifest/parse-file.ts";
 import { pathWith } from "../../real/programs.ts";
 import {
   chart,
@@ -111,6 +112,25 @@ test.each([">=1.40.0-0", ">= 1.21.3, < 1.22.0"])(
     expect((await renderOnce(chart("app", "words", { kubeVersion }))).errors).toEqual([]);
   },
 );
+
+test("takes the last of two keys, but rejects two objects without a separator", async () => {
+  const { files } = await renderOnce({
+    ...WORDS,
+    "app/templates/map.yaml": `${configMap("a", "first")}  value: last`,
+    "app/templates/two.yaml": configMap("b") + configMap("c"),
+  });
+  expect(files.map((file) => parseFile(file))).toMatchObject([
+    { value: { manifests: [{ body: { data: { value: "last" } } }] } },
+    { ok: false },
+  ]);
+});
+
+test("renders both of two charts that share a Chart.yaml", async () => {
+  const link = { "app/b/Chart.yaml": { symlink: "../a/Chart.yaml" } };
+  expect(
+    (await renderOnce({ ...chart("app/a", "a"), ...chart("app/b", "b"), ...link })).files,
+  ).toHaveLength(2);
+});
 
 test("uses a committed archive instead of downloading it", async () => {
   const dependencies = [{ name: "db", version: "1.x", repository: "@stable" }];

@@ -137,11 +137,11 @@ test("exchanges credentials for a registry token, which does not follow a redire
   ];
   const { host } = await serve(({ url, headers }, response) => {
     const challenge = `Bearer realm="http://${headers.host}/token",service="s",scope="pull"`;
-    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC)
+    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC) {
       response.end('{"token":"t"}');
-    else if (headers.authorization !== "Bearer t")
+    } else if (headers.authorization !== "Bearer t") {
       response.writeHead(401, { "www-authenticate": challenge }).end();
-    else if (url === "/v2/db/manifests/1.0.0") response.end(JSON.stringify({ layers }));
+    } else if (url === "/v2/db/manifests/1.0.0") response.end(JSON.stringify({ layers }));
     else response.writeHead(307, { location: `http://${storage.host}/blob` }).end();
   });
   expect(

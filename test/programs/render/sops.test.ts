@@ -1,6 +1,8 @@
+import { existsSync } from "node:fs";
 import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { programPath } from "../../real/programs.ts";
 import {
   chart,
   configMap,
@@ -120,6 +122,21 @@ test("names the key that is needed, and recovers when the key file is replaced",
   ]);
   await copyFile(right.file, key.file);
   expect((await render(files)).objects).toMatchObject([{ kind: "ConfigMap" }]);
+});
+
+test("gives a program plaintext in shared memory, and removes it afterwards", async () => {
+  const PATH = await folderWith({
+    sops: { symlink: programPath("sops") },
+    kustomize: "#!/bin/sh\npwd",
+  });
+  const tree = {
+    "app/kustomization.yaml": "resources: [a.yaml]",
+    "app/a.yaml": await encrypt("a.yaml", configMap("a")),
+  };
+  const folder =
+    (await renderOnce(tree, { config, variables: { PATH } })).files[0]?.text.trim() ?? "/";
+  expect(folder.startsWith("/dev/shm/")).toBe(existsSync("/dev/shm"));
+  expect(existsSync(folder)).toBe(false);
 });
 
 test("rejects a file that was edited without sops", async () => {

@@ -27,7 +27,8 @@ export function readMappings(path: string, text: string): readonly JsonObject[] 
 
 /** `path:line` of the first line outside a comment that contains `value`. */
 export function locateText(path: string, text: string, value: string): string {
-  for (let at = text.indexOf(value); at >= 0 && value !== ""; at = text.indexOf(value, at + 1)) {
+  if (value === "") return path;
+  for (let at = text.indexOf(value); at >= 0; at = text.indexOf(value, at + 1)) {
     const lines = text.slice(0, at).split("\n");
     if (lines.at(-1)?.includes("#") === false) return `${path}:${lines.length}`;
   }

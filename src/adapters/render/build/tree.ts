@@ -108,8 +108,9 @@ export class Tree {
       if (path === "..") throw invalidPath(lookup, "leaves the repository");
       const entry = this.#entries.get(path);
       if (entry === undefined && !this.#folders.has(path)) return undefined;
-      if (entry?.kind === "submodule")
+      if (entry?.kind === "submodule") {
         throw invalidPath(lookup, "is in a Git submodule, which is not fetched");
+      }
       if (entry?.kind !== "symlink") continue;
       lookup.hops += 1;
       if (lookup.hops > LINKS_MAX) throw invalidPath(lookup, "is a symlink loop");

@@ -61,9 +61,11 @@ async function prepare(
         : pathOf(template);
     return path !== undefined && inputs.origins().has(path) ? path + line : undefined;
   }
+  const ownFile = inputs.originOf(`${target}/Chart.yaml`);
   return {
     key: inputs.digest(args),
-    reads: inputs.origins(),
+    // Two releases may share one Chart.yaml through a symlink; neither is part of the other.
+    reads: new Set([...inputs.origins()].filter((path) => path !== ownFile)),
     async run() {
       const program = await builder.find(HELM, where);
       const output = await builder.build({
@@ -74,7 +76,8 @@ async function prepare(
         hasTemplates: true,
         locate,
       });
-      return splitByTemplate(output, pathOf);
+      // Published charts repeat keys, labels above all, and Helm accepts that.
+      return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf);
     },
   };
 }

@@ -123,8 +123,9 @@ export class Collector {
   async #addLocal(from: Referrer, entry: string, pluginUser: Folder | undefined): Promise<void> {
     const { folder } = from;
     const where = from.locate(entry);
-    if (pluginUser !== undefined && isInline(entry))
+    if (pluginUser !== undefined && isInline(entry)) {
       return this.#addPlugins(pluginUser, where, entry);
+    }
     const { path, file } = await this.#addPath(folder, entry, where);
     if (file === undefined) return this.#addFolder({ ...folder, path }, where, pluginUser);
     if (pluginUser === undefined) return;
@@ -143,8 +144,9 @@ export class Collector {
       const file = this.#remotes.downloads.file(entry, where);
       const name = `remote-${sha256(entry).slice(0, 16)}.yaml`;
       this.#inputs.add(targetOf(from.folder, name), file);
-      if (pluginUser !== undefined)
+      if (pluginUser !== undefined) {
         await this.#addPlugins(pluginUser, file.path, decodeText(await file.read()).text);
+      }
       return name;
     }
     const { tree, commit } = await this.#remotes.repositories.open(base, where);

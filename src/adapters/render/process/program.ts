@@ -43,8 +43,9 @@ export async function findProgram(
         () => true,
         () => false,
       )
-    )
+    ) {
       return path;
+    }
   }
   const what = `${program.names[0]} is not installed; get it from ${program.installUrl}`;
   const expected = `${program.names.join(" or ")} on the PATH`;

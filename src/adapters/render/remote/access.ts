@@ -41,8 +41,9 @@ export class Access {
   /** Read for each download, so a rotated token takes effect without a restart. */
   async tokenFor(url: URL): Promise<string | undefined> {
     const { tokenFile, tokenEnv } = this.credentialsFor(url) ?? {};
-    if (tokenFile !== undefined)
+    if (tokenFile !== undefined) {
       return new TokenFile(resolve(this.#configFolder, tokenFile)).read();
+    }
     return tokenEnv === undefined ? undefined : this.#variables[tokenEnv]?.trim();
   }
 }

@@ -63,8 +63,9 @@ export async function pullFromRegistry(http: Http, chart: Chart): Promise<Buffer
     CHART_LAYER_TYPES.has(textAt(each, "mediaType") ?? ""),
   );
   const digest = textAt(layer, "digest") ?? "";
-  if (!/^sha256:[0-9a-f]{64}$/.test(digest))
+  if (!/^sha256:[0-9a-f]{64}$/.test(digest)) {
     throw downloadError(manifest, "it is not a Helm chart");
+  }
   const blob = new URL(`../blobs/${digest}`, needsToken ? first.url : url);
   return readVerified(http, { url: blob, where, bearer }, digest);
 }
@@ -93,8 +94,9 @@ async function readVerified(http: Http, download: Download, digest = ""): Promis
     throw downloadError(download, "the content does not match its published digest");
   }
   // Without a digest, a proxy's login page would be cached as the chart.
-  if (bytes.toString("hex", 0, 2) !== "1f8b")
+  if (bytes.toString("hex", 0, 2) !== "1f8b") {
     throw downloadError(download, "it is not a chart archive");
+  }
   return bytes;
 }
 

@@ -94,8 +94,9 @@ export class Http {
       return { url, status: response.statusCode, headers: response.headers, body };
     } catch (error) {
       if (error instanceof RenderError) throw error;
-      if (signal.aborted)
+      if (signal.aborted) {
         throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
+      }
       const code = error instanceof Error && "code" in error ? String(error.code) : "no connection";
       throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
     } finally {
@@ -137,8 +138,9 @@ async function readBody(body: AsyncIterable<Buffer>, download: Download): Promis
   let size = 0;
   for await (const chunk of body) {
     size += chunk.length;
-    if (size > BODY_MIB_MAX * 2 ** 20)
+    if (size > BODY_MIB_MAX * 2 ** 20) {
       throw downloadError(download, `larger than ${BODY_MIB_MAX} MiB`);
+    }
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -64,8 +64,9 @@ export class Repositories {
       return { tree: Tree.of(await source.readRepositoryTree(commit), source), commit };
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      if (error.retry === "after-wait")
+      if (error.retry === "after-wait") {
         throw new SourceError(error.code, `${where}: ${error.message}`, error);
+      }
       const problem =
         error.code === "no-such-tag"
           ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PINNED }
