@@ -7,6 +7,7 @@ import { SecretValues } from "../core/inputs/secret-values.ts";
 import type { Variables } from "../core/inputs/substitution.ts";
 import { assembleManifests } from "../core/manifest/assemble-manifests.ts";
 import type { LeftOut, Lint, Manifest, ScopeOf } from "../core/manifest/manifest.ts";
+import { findNamedFileProblems } from "../core/manifest/unread-input.ts";
 import type {
   FileContent,
   ParsedFile,
@@ -82,15 +83,21 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const selected = await selectSource(commit, { ...options, markers });
   const rendered = await renderFiles(commit, [...selected.plain, ...selected.builds], options);
   const parsed: ParsedFile[] = [];
-  for (const file of rendered.files)
+  for (const file of rendered.files) {
     parsed.push(await parseRendered(file, options.cache, variables));
+  }
   const content = joinContent(parsed);
   const result = await assemble(
     commit,
     {
       ...content,
       leftOut: [...selected.unread, ...content.leftOut],
-      problems: [...selected.problems, ...rendered.problems, ...content.problems],
+      problems: [
+        ...selected.problems,
+        ...rendered.problems,
+        ...content.problems,
+        ...findNamedFileProblems(options.path, content.leftOut),
+      ],
     },
     options,
   );

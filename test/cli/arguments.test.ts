@@ -54,7 +54,7 @@ describe("The command line, without a cluster", () => {
     },
     { args: "run --config broken.yaml", says: "broken.yaml:1:" },
     { args: "validate nowhere", says: "nowhere: there is no such folder; expected a folder" },
-    { args: "validate broken.yaml", says: "broken.yaml: it is a file; expected its folder, ." },
+    { args: "validate broken.yaml", says: "expected Kubernetes objects in YAML or JSON" },
     {
       args: "run --config ledger.yaml",
       says: "ledger.yaml:5:24: stacks[0].reports.branch conflicts with the source branch",

@@ -45,7 +45,7 @@ const REFUSED: readonly Refused[] = [
     what: "no such folder in the repository",
     change: () => ({ source: { path: "nowhere" } }),
     code: "not-found",
-    says: /has no folder nowhere/,
+    says: /has no folder or file nowhere/,
     advice: /check source\.path of the stack/,
   },
   {

@@ -25,6 +25,8 @@ describe("a source behind https that wants credentials", { timeout: 60_000 }, ()
     await expect(source.findTip()).rejects.toMatchObject({ code: "unauthorized" });
     await writeFile(tokenFile, `${TOKEN}\n`);
     expect(await source.findTip()).toBe(commit);
+    await writeFile(tokenFile, `\uFEFF${TOKEN}\r\n`, "utf16le");
+    expect(await source.findTip()).toBe(commit);
     await writeFile(tokenFile, " \n");
     await expect(source.findTip()).rejects.toMatchObject({ code: "unauthorized" });
   });

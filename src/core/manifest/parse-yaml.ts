@@ -138,7 +138,7 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
     const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
     if (opening === undefined) return brokenDocument(first, ...rest);
     const { line } = placeOf(lines, opening);
-    const expected = `valid YAML up to the end of the quote or bracket that opens on line ${line}`;
+    const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
   const { value, problems } = convertYaml(document.contents, reading.aliasedLengthMax);

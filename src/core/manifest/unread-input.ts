@@ -2,7 +2,10 @@
 // define none. Everything else gets a `fault` in its `LeftOut` entry.
 
 import { isJsonObject, type Json } from "../object/json.ts";
+import type { Problem } from "../problem.ts";
 import { CIPHERTEXT } from "./ciphertext.ts";
+import { plainFolder } from "./folder-path.ts";
+import type { LeftOut } from "./manifest.ts";
 import { decodeText } from "./text-encoding.ts";
 
 export const LFS_POINTER = "version https://git-lfs";
@@ -53,6 +56,18 @@ export function explainUnreadDocument(value: Json): string | undefined {
   if (typeof value === "string" && isEncrypted(value)) return "it is encrypted";
   const isWrapper = typeof value === "string" ? hasObjectKeys(value) : containsObject(value);
   return isWrapper ? "it contains objects below the top level" : undefined;
+}
+
+/** A file that `path` names directly is meant to be a manifest, so not understanding it is an error. */
+export function findNamedFileProblems(
+  path: string,
+  leftOut: readonly LeftOut[],
+): readonly Problem[] {
+  return leftOut.flatMap(({ where, fault }) =>
+    fault !== null && `${where}:`.startsWith(`${plainFolder(path)}:`)
+      ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
+      : [],
+  );
 }
 
 /** Unlike a reference such as `scaleTargetRef`, an object also has metadata. */
