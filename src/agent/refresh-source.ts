@@ -25,7 +25,7 @@ export async function refreshTip(stack: Stack): Promise<boolean> {
     const tip = await source.findTip();
     if (tip !== stack.unreadableTip) clearRefusal(stack);
     if (tip === stack.tip) return false;
-    log.info("the branch points to a new commit", { stack: stack.setup.config.name, commit: tip });
+    log.info("the source points to a new commit", { stack: stack.setup.config.name, commit: tip });
     stack.tip = tip;
     return true;
   } catch (error) {
