@@ -1,3 +1,6 @@
+import { readdirSync, statSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
 import { SourceError } from "../../core/source-error.ts";
 import { atomicFs } from "./atomic-fs.ts";
@@ -14,6 +17,24 @@ export class DamagedStoreError extends Error {
 
 /** The library's cache holds every pack it opened and never lets go: after this many bytes served it is dropped. */
 const SERVED_BYTES_MAX = 256 * 1024 * 1024;
+
+const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" });
+
+/**
+ * For each object, the library calls `readFile` without a path, stats the Git folder, tries a loose file and lists the
+ * packs. Through the thread pool and with two new errors, that costs more than reading the object.
+ */
+const lookupFs = {
+  promises: {
+    ...atomicFs.promises,
+    stat: async (path: string) => statSync(path),
+    readdir: async (path: string) => readdirSync(path),
+    async readFile(path?: string, options?: Parameters<typeof readFile>[1]) {
+      if (path === undefined || !statSync(path, { throwIfNoEntry: false })) throw NO_SUCH_FILE;
+      return readFile(path, options);
+    },
+  },
+};
 
 /** Reads the objects of one Git folder. */
 export class ObjectStore {
@@ -41,10 +62,12 @@ export class ObjectStore {
    * @throws {DamagedStoreError} when it is there but does not check out.
    */
   async find(oid: string): Promise<GitObject | undefined> {
+    // A packed object needs no asynchronous I/O, so timers would starve during a large checkout.
+    await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
     try {
       const found = await readObject({
-        fs: atomicFs,
+        fs: lookupFs,
         gitdir: this.gitdir,
         cache: this.#cache,
         oid,
