@@ -250,18 +250,21 @@ describeReal("hook failures", () => {
     expect(await stack.sync(HELD)).toEqual(["+jobs/migrate"]);
   });
 
-  test.concurrent("a commit replaces an install hook whose image cannot be pulled", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.commit(hookJob("migrate", helmHook("pre-install"), { tag: "broken-1" }), app(1));
-    await stack.agent.pass();
-    await stack.commit(hookJob("migrate", helmHook("pre-install")), app(1));
-    expect(await stack.sync()).toEqual([
-      "+jobs/migrate",
-      "-jobs/migrate",
-      "+jobs/migrate",
-      "+configmaps/app",
-    ]);
-  });
+  test.concurrent.for([{ tag: "broken-1" }, { pod: { nodeSelector: { pool: "none" } } }])(
+    "a commit replaces an install hook whose pod cannot start: %j",
+    async (fault, context) => {
+      const stack = await HookStack.open(context);
+      await stack.commit(hookJob("migrate", helmHook("pre-install"), fault), app(1));
+      await stack.agent.pass();
+      await stack.commit(hookJob("migrate", helmHook("pre-install")), app(1));
+      expect(await stack.sync()).toEqual([
+        "+jobs/migrate",
+        "-jobs/migrate",
+        "+jobs/migrate",
+        "+configmaps/app",
+      ]);
+    },
+  );
 
   test.concurrent("an unrelated Job with the name of a hook is not deleted", async (context) => {
     const stack = await HookStack.open(context);
@@ -354,5 +357,24 @@ describeReal("hooks under modes and suspension", () => {
     expect(await stack.sync(HELD)).toEqual([]);
     await suspendStack(stack.agent.stack, undefined);
     expect(await stack.sync()).toEqual(RERUN);
+  });
+});
+
+describeReal("hooks of a chart", () => {
+  test("random values neither repeat a hook nor rotate its Secret", async (context) => {
+    const stack = await HookStack.open(context);
+    const always = helmHook("pre-install,pre-upgrade", "before-hook-creation,hook-succeeded");
+    const random = "{{ randAlphaNum 16 }}";
+    await stack.agent.commit({
+      "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+      "templates/login.yaml": JSON.stringify(secret(random, always)),
+      "templates/migrate.yaml": JSON.stringify(hookJob("migrate", { ...always, nonce: random })),
+      "templates/app.yaml": JSON.stringify(app(1)),
+    });
+    await stack.sync();
+    await stack.restart();
+    expect(await stack.sync()).toEqual([]);
+    await stack.agent.commit({ "templates/app.yaml": JSON.stringify(app(2)) });
+    expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app", "-jobs/migrate"]);
   });
 });

@@ -48,6 +48,7 @@ export function isFinishedTask(object: JsonObject): boolean {
 
 /** Whether a pod cannot start and runs no container, so that deleting it interrupts nothing. */
 export function cannotStart(pod: JsonObject): boolean {
+  if (conditionStatus(pod, "PodScheduled") === "False") return true;
   const states = ["initContainerStatuses", "containerStatuses"]
     .flatMap((field) => listAt(pod, "status", field))
     .map((status) => objectAt(status, "state"));
