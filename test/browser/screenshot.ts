@@ -31,7 +31,7 @@ for (const stream of [agent.stdout, agent.stderr]) {
 
 try {
   await eventually("in sync", () => output.includes("example: in sync"), { timeoutMs: 120_000 });
-  const page = await browser.newPage({ viewport: { width: 1400, height: 720 } });
+  const page = await browser.newPage({ viewport: { width: 1400, height: 510 } });
   await page.goto(`http://127.0.0.1:${port}`);
   await commitUpgrade(join(folder, ".lockstep/repository"));
   await page.getByText("4 of 10 objects ready").first().waitFor();

@@ -24,10 +24,10 @@ import {
 
 const FOLDER = "../../../../src/core/report";
 
-// A changed schema is published anew with `npx vitest run --project fast -u published-schemas`.
+// Regenerate the schemas with `npm run docs`.
 test.each([
-  ["drift-report", driftReportSchema, "Drift report of Lockstep, in the ledger branch"],
-  ["release-document", releaseDocumentSchema, "What lockstep release let go: --output json"],
+  ["drift-report", driftReportSchema, "Drift report of Lockstep, on the report branch"],
+  ["release-document", releaseDocumentSchema, "What lockstep release --output json prints"],
   ["status-document", statusDocumentSchema, "Status of Lockstep: --output json, /status.json"],
   ["differences", differencesSchema, "What lockstep drift --output json prints"],
   ["consumers", consumersSchema, "What lockstep consumers --output json prints"],
