@@ -25,7 +25,7 @@ const BARE_ARGS = {
 
 type Tool = keyof typeof BARE_ARGS;
 type Sample = Readonly<
-  Record<"bareMs" | "renderMs" | "parseMs" | "unrelatedMs" | "starts", number>
+  Record<"bareMs" | "renderMs" | "withoutGitMs" | "parseMs" | "unrelatedMs" | "starts", number>
 >;
 
 let startedPrograms = 0;
@@ -40,6 +40,7 @@ const rows = [
     "bare ms",
     "first render ms",
     "ratio",
+    "ratio without Git reads",
     "parse ms",
     "unrelated commit ms",
     "programs started",
@@ -72,6 +73,7 @@ async function measure(tool: Tool, objects: number): Promise<string[]> {
       median("bareMs"),
       median("renderMs"),
       ratio,
+      (median("withoutGitMs") / median("bareMs")).toFixed(2),
       median("parseMs"),
       median("unrelatedMs"),
       starts,
@@ -124,11 +126,21 @@ async function sample(
   if (files.length === 0 || startedPrograms === startedAtFirst) {
     throw new Error(`nothing was rendered: ${JSON.stringify(problems)}`);
   }
+  // The bare program starts from a checkout. Here the source still has the blobs in memory.
+  options.cache = openSourceCache();
+  const [withoutGitMs] = await timed(async () => render(first));
   const [parseMs] = await timed(async () => files.map((file) => parseFile(file)));
   const startedBefore = startedPrograms;
   const [unrelatedMs] = await timed(async () => render(unrelated));
   await options.source.close();
-  return { bareMs, renderMs, parseMs, unrelatedMs, starts: startedPrograms - startedBefore };
+  return {
+    bareMs,
+    renderMs,
+    withoutGitMs,
+    parseMs,
+    unrelatedMs,
+    starts: startedPrograms - startedBefore,
+  };
 }
 
 async function timed<Result>(work: () => Promise<Result>): Promise<readonly [number, Result]> {

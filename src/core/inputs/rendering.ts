@@ -34,7 +34,7 @@ export function markRendering(
     const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body);
     const holdsSecret =
       secrets !== undefined &&
-      (file.isBuilt !== true ||
+      (file.isEncrypted === true ||
         kindKey(manifest.id) === "Secret" ||
         values.occursIn(manifest.body));
     const isSensitive = holdsSecret || manifest.rendering?.isSensitive === true;

@@ -8,6 +8,8 @@ export interface RenderedFile extends SourceFile {
   readonly hasExternalInputs?: boolean;
   /** The output of a second run on the same inputs, when it differs: the source generates values. */
   readonly secondText?: string;
+  /** `path` itself is encrypted, so all of its objects are sensitive. */
+  readonly isEncrypted?: boolean;
   /** The decrypted values that went into the render. Absent when nothing was decrypted. */
   readonly secrets?: readonly string[];
 }

@@ -2,6 +2,9 @@ import { existsSync } from "node:fs";
 import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { findUnadoptable } from "../../../src/core/adopt/find-unadoptable.ts";
+import { markRendering } from "../../../src/core/inputs/rendering.ts";
+import { parseFile } from "../../../src/core/manifest/parse-file.ts";
 import { programPath } from "../../real/programs.ts";
 import {
   chart,
@@ -137,6 +140,36 @@ test("gives a program plaintext in shared memory, and removes it afterwards", as
     (await renderOnce(tree, { config, variables: { PATH } })).files[0]?.text.trim() ?? "/";
   expect(folder.startsWith("/dev/shm/")).toBe(existsSync("/dev/shm"));
   expect(existsSync(folder)).toBe(false);
+});
+
+test("decrypts a template, and runs only the actions that were not encrypted", async () => {
+  const text = configMap("'{{ .Release.Name }}'", "'a{{{ .Release.Name }}'");
+  const files = {
+    ...chart("app", "words"),
+    "app/templates/map.yaml": await encrypt("a.yaml", text, "^data$"),
+  };
+  expect((await renderOnce(files, { config })).objects).toMatchObject([
+    { metadata: { name: "shop" }, data: { value: "a{{{ .Release.Name }}" } },
+  ]);
+});
+
+test.each([
+  ["app/map.yaml", {}],
+  ["app/templates/map.yaml", chart("app", "words")],
+])("never adopts drift into the encrypted %s", async (path, others) => {
+  // The value equals the name, so no search for secret values would find it.
+  const { files } = await renderOnce(
+    { ...others, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
+    { config },
+  );
+  const drift = { class: "changed", path: "/data/value", desired: "a", live: "b" } as const;
+  const reasons = files
+    .map((file) => markRendering(file, parseFile(file), parseFile(file)))
+    .flatMap((parsed) => (parsed.ok ? parsed.value.manifests : []))
+    .map((manifest) =>
+      findUnadoptable({ ...drift, id: manifest.id }, { manifest, includesRights: false }),
+    );
+  expect(reasons).toEqual(["encrypted"]);
 });
 
 test("rejects a file that was edited without sops", async () => {

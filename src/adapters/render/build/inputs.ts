@@ -6,6 +6,7 @@ import pLimit from "p-limit";
 import { foldersAbove } from "../../../core/manifest/folder-path.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { Sops } from "../sops/sops.ts";
+import { escapeTemplate } from "../sops/template.ts";
 import { unpackChart } from "./archive.ts";
 import type { TreeFile } from "./tree.ts";
 
@@ -18,8 +19,8 @@ const WRITES_PER_TURN = 200;
 /** The folder of a build that holds the files of the stack's repository. */
 export const REPOSITORY = "repository";
 
-/** `decrypt` applies only if the file is a SOPS file. `unpack` turns a chart archive into a folder. */
-type Treatment = "copy" | "decrypt" | "unpack";
+/** Decryption applies only to SOPS files. `unpack` turns a chart archive into a folder. */
+export type Treatment = "copy" | "decrypt" | "decrypt-template" | "unpack";
 
 export type Files = ReadonlyMap<string, Buffer>;
 
@@ -34,6 +35,7 @@ interface Loaded {
 export class Inputs {
   readonly #where: string;
   readonly #files = new Map<string, { readonly file: TreeFile; readonly treatment: Treatment }>();
+  readonly #encryptedOrigins = new Set<string>();
   readonly #links = new Map<string, string>();
 
   constructor(where: string) {
@@ -63,6 +65,11 @@ export class Inputs {
     return this.#files.get(path)?.file.path;
   }
 
+  /** Whether `load` decrypted this file of the repository. */
+  wasDecrypted(origin: string): boolean {
+    return this.#encryptedOrigins.has(origin);
+  }
+
   origins(): ReadonlySet<string> {
     return new Set(Array.from(this.#files.values(), ({ file }) => file.path));
   }
@@ -90,9 +97,16 @@ export class Inputs {
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLarge(`${MIB_MAX} MiB`);
           files.set(posix.join(path, name), part);
         }
-        const plain = treatment === "decrypt" ? await sops.decrypt(file.path, bytes) : undefined;
-        if (plain !== undefined) decrypted.set(path, plain.bytes);
-        return plain?.secrets ?? [];
+        const plain = treatment.startsWith("decrypt")
+          ? await sops.decrypt(file.path, bytes)
+          : undefined;
+        if (plain === undefined) return [];
+        this.#encryptedOrigins.add(file.path);
+        decrypted.set(
+          path,
+          treatment === "decrypt" ? plain.bytes : escapeTemplate(bytes, plain.bytes),
+        );
+        return plain.secrets;
       }),
     );
     // After all have settled, the first failure in input order wins, so a retry reports the same error.

@@ -4,7 +4,7 @@ import semver from "semver";
 import { type Json, listAt, textAt } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { locateText, readMappings } from "../build/document.ts";
-import type { Inputs } from "../build/inputs.ts";
+import type { Inputs, Treatment } from "../build/inputs.ts";
 import type { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 
@@ -22,6 +22,7 @@ interface Place {
   readonly folder: string;
   /** In the build. */
   readonly target: string;
+  readonly isTemplates?: boolean;
   /** The folders that led here, to detect cycles. */
   readonly trail?: readonly string[];
 }
@@ -121,13 +122,18 @@ async function addFolder(
     if (isIgnored(target)) continue;
     const { path, file } = await tree.get(place.folder, name, posix.join(place.folder, name));
     if (file === undefined) {
-      await addFolder(collector, { folder: path, target, trail }, isIgnored);
+      const isTemplates = place.isTemplates === true || name === "templates";
+      await addFolder(collector, { folder: path, target, trail, isTemplates }, isIgnored);
     } else {
-      // A chart often holds the encrypted values of other environments, whose keys we lack.
-      const isUsed = name === "values.yaml" && tree.namesIn(place.folder).includes("Chart.yaml");
-      inputs.add(target, file, isUsed ? "decrypt" : "copy");
+      inputs.add(target, file, treatmentOf(name, place, tree));
     }
   }
+}
+
+/** A chart often holds the encrypted values of other environments, whose keys we lack, so not every file is decrypted. */
+function treatmentOf(name: string, { folder, isTemplates }: Place, tree: Tree): Treatment {
+  if (isTemplates === true) return "decrypt-template";
+  return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
 }
 
 /** Ignored files are not inputs. Helm treats `!` differently from Git, so a file that uses it is left to Helm. */

@@ -77,7 +77,10 @@ async function prepare(
         locate,
       });
       // Published charts repeat keys, labels above all, and Helm accepts that.
-      return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf);
+      return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf).map((file) => ({
+        ...file,
+        isEncrypted: inputs.wasDecrypted(file.path),
+      }));
     },
   };
 }

@@ -20,6 +20,7 @@ export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }
       path,
       text: decode(path, plain.bytes),
       isBuilt: true,
+      isEncrypted: true,
       hasExternalInputs: true,
       secrets,
     };
