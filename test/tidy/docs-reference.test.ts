@@ -80,9 +80,13 @@ function withGenerated(page: string, generated: string): string {
   return `${read(page).split(MARKER)[0]}${MARKER}\n\n${generated}\n`;
 }
 
+/** Columns are padded as Biome formats them. */
 function table(header: readonly string[], rows: readonly string[][]): string {
-  return [header, header.map(() => "---"), ...rows]
-    .map((row) => `| ${row.join(" | ")} |`)
+  const widths = header.map((title, column) =>
+    Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)),
+  );
+  return [header, widths.map((width) => "-".repeat(width)), ...rows]
+    .map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(" | ")} |`)
     .join("\n");
 }
 
