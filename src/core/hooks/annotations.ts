@@ -83,7 +83,11 @@ export function findExclusion(body: JsonObject): string | undefined {
 export function describeExclusion(body: JsonObject): string {
   const key = hookKeyOf(body);
   const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
-  return `${idOf(body).kind} ${name} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
+  const { kind } = idOf(body);
+  // Charts often give test Pods random names, which would change the stored status on every render.
+  const isTestPod = kind === "Pod" && eventsOf(body).some((event) => event.startsWith("test"));
+  const subject = isTestPod ? "A test Pod" : `${kind} ${name}`;
+  return `${subject} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
 }
 
 /** The events that the object names. Helm 2's `crd-install` marks an ordinary object. */

@@ -20,7 +20,13 @@ export function planHookDeletes(world: World): readonly OrphanPlan[] {
     } = item;
     if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
     if (!isDeletable(item) || findKeepingMark(live) !== undefined) return [];
-    const plan = { ref, behind: [], lookAgainAtMs: undefined, step: undefined };
+    const plan = {
+      ref,
+      hook: true,
+      behind: [],
+      lookAgainAtMs: undefined,
+      step: undefined,
+    } as const;
     if (refused?.intentHash === DELETE_HASH && nowMs < refused.retryAtMs) {
       return [{ ...plan, action: "hold", reason: refused.refusal.message }];
     }

@@ -19,6 +19,8 @@ export interface OrphanPlan {
   readonly reason: string;
   /** The revision that a person may confirm, where only that is missing. */
   readonly confirm?: string;
+  /** A hook that is still in Git, and that its delete policy or TTL removes. */
+  readonly hook?: true;
   /** What its annotation said when Git last had it, as far as that is remembered. */
   readonly ownMode?: Mode | "none";
   /** Other stacks of the config for which it waits. */

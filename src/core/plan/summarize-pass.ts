@@ -142,13 +142,14 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
   const { ref, action, reason, confirm, ownMode } = orphan;
   const id = objectKey(ref.id);
   const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
+  const hook = orphan.hook === true ? { hook: orphan.hook } : {};
   const result = record.results.get(id);
   if (result?.kind !== "refused") {
     const writes = describeWrites(orphan, record);
     const asked = confirm === undefined ? {} : { confirm };
-    return { id, action, ...writes, reason, ...asked, ...mode };
+    return { id, action, ...writes, reason, ...asked, ...mode, ...hook };
   }
-  return { id, action: "hold", reason: maskMessage(result.refusal).message, ...mode };
+  return { id, action: "hold", reason: maskMessage(result.refusal).message, ...mode, ...hook };
 }
 
 /** Of a preview alone: there no step has a result. Of a suspended stack nothing is sent. */

@@ -140,7 +140,8 @@ function skippedOf({ objects }: ReportInput["status"]): Pick<DriftReport, "skipp
   return sorted.length === 0 ? {} : { skipped: sorted };
 }
 
-function orphansOf({ orphans }: ReportInput["status"]): Pick<DriftReport, "orphans"> {
+function orphansOf(status: ReportInput["status"]): Pick<DriftReport, "orphans"> {
+  const orphans = status.orphans.filter(({ hook }) => hook !== true);
   if (orphans.length === 0) return {};
   const shown = orphans.map(({ id, action, reason }) => ({
     id,

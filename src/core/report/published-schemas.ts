@@ -157,6 +157,7 @@ const stack = z.object({
       action: z.string(),
       writes: writes.exactOptional(),
       reason: z.string(),
+      hook: z.literal(true).exactOptional(),
       confirm: z.string().exactOptional(),
       mode: mode.exactOptional(),
     }),

@@ -263,6 +263,8 @@ export interface OrphanStatus {
   readonly reason: string;
   /** The revision that a person may confirm (`lockstep sync --confirm-prune`), where only that is missing. */
   readonly confirm?: string;
+  /** A hook that is still in Git, and that its delete policy or TTL removes. */
+  readonly hook?: true;
   /** What its annotation said when Git last had it; left out: it had none. */
   readonly mode?: Mode;
 }

@@ -2,16 +2,17 @@ import type { OrphanStatus } from "../report/status-document.ts";
 
 /** What becomes of a member that Git no longer has, after its name: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
-  { action, reason }: Pick<OrphanStatus, "action" | "reason">,
+  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
   tense: "done" | "planned" = "done",
 ): string {
+  const why = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {
     case "prune":
-      if (reason.startsWith("it is being deleted")) return `no longer in Git, ${reason}`;
-      return tense === "done" ? "no longer in Git, deleted" : "no longer in Git, would be deleted";
+      if (reason.startsWith("it is being deleted")) return `${why}, ${reason}`;
+      return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
     case "hold":
-      return `no longer in Git, not deleted yet: ${reason}`;
+      return `${why}, not deleted yet: ${reason}`;
     default:
-      return `no longer in Git, kept: ${reason}`;
+      return `${why}, kept: ${reason}`;
   }
 }

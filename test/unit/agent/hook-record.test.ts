@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { refreshTip } from "../../../src/agent/refresh-source.ts";
 import { runPass } from "../../../src/agent/run-pass.ts";
+import { explainOrphan } from "../../../src/core/wording/explain-orphan.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../support/hook-manifests.ts";
 import { settings } from "../../support/kube-manifests.ts";
@@ -70,4 +71,17 @@ it("runs each hook once and in order, at whichever write the agent is killed", a
   for (let killAt = 1; killAt <= writes; killAt += 1) {
     expect((await play(killAt)).events, `killed at write ${killAt}`).toEqual(EXPECTED);
   }
+});
+
+it("does not report a hook that its policy deletes as removed from Git", async () => {
+  const world = openFakeStack();
+  world.source.commit({
+    "job.json": JSON.stringify(hookJob("a", argoHook("PreSync", "HookSucceeded"))),
+  });
+  await passOrRestart(world);
+  finishJobs(world, []);
+  await passOrRestart(world);
+  expect(world.stack.status.orphans.map((each) => explainOrphan(each))).toEqual([
+    "finished hook, deleted",
+  ]);
 });

@@ -25,3 +25,10 @@ it.each([
 ])("keeps an object with %s", (annotation) => {
   expect(parse(annotation)).toMatchObject({ value: { manifests: [{ id: { name: "wipe" } }] } });
 });
+
+it("reports a test Pod without its random name", () => {
+  const text =
+    "apiVersion: v1\nkind: Pod\nmetadata: { name: x7f2a, annotations: { helm.sh/hook: test } }";
+  const what = 'A test Pod is not applied: "helm.sh/hook: test" is not part of a sync';
+  expect(parseFile({ path: "pod.yaml", text })).toMatchObject({ value: { lints: [{ what }] } });
+});
