@@ -27,6 +27,7 @@ import { connectKubernetes } from "./adapters/kubernetes/connect-kubernetes.ts";
 import { createLog } from "./adapters/log/create-log.ts";
 import { openLogOutlet } from "./adapters/log/open-log-outlet.ts";
 import { createMetrics } from "./adapters/metrics/create-metrics.ts";
+import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { makeSetup } from "./agent/make-setup.ts";
 import { openStack } from "./agent/open-stack.ts";
@@ -92,6 +93,7 @@ async function main(): Promise<number> {
     return EXIT_CODES.inSync;
   }
   listenForDefects();
+  process.once("exit", abandonRenders);
   // An agent that is told to end has done its work; a command that is broken off has not.
   listenForSignals(command.name === "run" ? EXIT_CODES.inSync : EXIT_CODES.open);
   // Timers of the clock never keep the process alive; while a command runs, it is to live.

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { abandonRenders } from "../../src/adapters/render/process/exit.ts";
 import { refreshTip } from "../../src/agent/refresh-source.ts";
 import { type PassOutcome, runPass } from "../../src/agent/run-pass.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
@@ -102,6 +103,14 @@ test.each([
     files: [],
     errors: [`app/kustomization.yaml: kustomize ${reason}`],
   });
+});
+
+test("the exit handler kills a running program", async () => {
+  const { render, starts } = await withScript("sleep 100");
+  const rendering = render(APP);
+  await expect.poll(starts, { timeout: 30_000 }).toBe(1);
+  abandonRenders();
+  expect((await rendering).errors).toEqual([expect.stringContaining("killed by SIGKILL")]);
 });
 
 test("a hanging program keeps the last good revision active, and is retried with back-off", async () => {

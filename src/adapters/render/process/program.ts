@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { access, constants } from "node:fs/promises";
 import { basename, delimiter, isAbsolute, join } from "node:path";
+import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/render/error.ts";
 import { SourceError } from "../../../core/source-error.ts";
 import { atExit } from "./exit.ts";
@@ -63,7 +64,7 @@ export async function runProgram(invocation: Invocation): Promise<Exit> {
   let failure: Error | undefined;
   function kill(): void {
     try {
-      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+      if (child.pid !== undefined) sendSignal(-child.pid, "SIGKILL");
     } catch {
       // The process group has already exited.
     }
