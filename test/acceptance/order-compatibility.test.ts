@@ -67,6 +67,39 @@ describeReal("orders written for other tools", () => {
     },
   );
 
+  test.each([
+    ["holds", {}, "hold"],
+    ["with @none does not hold", { "lockstep.dev/after": "Deployment.apps/one@none" }, "keep"],
+  ])(
+    "B12: a wave that rolls out %s a later one across an unchanged wave",
+    async (_, after, action) => {
+      const stack = await openTestStack();
+      function files(version: string, first: JsonObject) {
+        const objects = [
+          workload("one", version, first),
+          workload("two", "1.0.0"),
+          marked(workload("three", version), { annotations: after }),
+        ];
+        return manifestFiles(
+          ...objects.map((each, wave) =>
+            marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
+          ),
+        );
+      }
+      await stack.commit(files("1.0.0", {}));
+      await stack.sync();
+      await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
+      await passes(stack, 5);
+      expect(stack.stack.status.objects.map((each) => each.action)).toEqual([
+        "keep",
+        "keep",
+        action,
+      ]);
+      await stack.commit(files("2.0.0", {}));
+      expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
+    },
+  );
+
   test("B12: a wave that is not ready holds all later ones", async () => {
     const stack = await openTestStack();
     const waves = [

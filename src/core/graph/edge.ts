@@ -32,6 +32,11 @@ export interface Edge {
 
 /** The edges of a set of objects, ordered. */
 export interface Graph {
+  /** Absent without sync waves. `overridden`: the pairs (`pairOf`) for which `lockstep.dev/after` decides. */
+  readonly waves?: {
+    readonly byObject: ReadonlyMap<ObjectKey, number>;
+    readonly overridden: ReadonlySet<string>;
+  };
   /** Sorted by dependent, then target, then origin; one per (dependent, target). */
   readonly edges: readonly Edge[];
   /** Longest path over gated edges from an object that waits for nothing in the set; targets outside the set count as no step. */

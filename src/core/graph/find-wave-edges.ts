@@ -1,6 +1,6 @@
 import type { Lint } from "../manifest/manifest.ts";
 import { textAt } from "../object/json.ts";
-import { kindKey, type ObjectKey, objectKey } from "../object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 import type { Problem } from "../problem.ts";
 import type { Edge } from "./edge.ts";
 import type { GraphObject } from "./graph-object.ts";
@@ -109,16 +109,13 @@ function countEdges(groups: readonly (readonly GraphObject[])[]): number {
 function edgesBetween(groups: readonly (readonly GraphObject[])[]): readonly Edge[] {
   return groups.flatMap((members, index) =>
     members.flatMap((dependent) =>
-      (groups[index - 1] ?? []).map((target) =>
-        makeEdge({
-          dependent: dependent.id,
-          target: target.id,
-          gate: { kind: "rolled-out" },
-          origin: `annotation:${KEY}`,
-        }),
-      ),
+      (groups[index - 1] ?? []).map((target) => waveEdge(dependent.id, target.id)),
     ),
   );
+}
+
+export function waveEdge(dependent: ObjectId, target: ObjectId): Edge {
+  return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin: `annotation:${KEY}` });
 }
 
 function tooManyEdges(object: GraphObject): ObjectProblem {

@@ -11,6 +11,7 @@ import type { SkewWrite } from "../rollout/skew-write.ts";
 import { findUnreadSources } from "./are-sources-fresh.ts";
 import { checkOutsiders } from "./check-outsiders.ts";
 import type { ObjectCase } from "./describe-case.ts";
+import { findEarlierWaveEdges } from "./earlier-waves.ts";
 import { explainLeft } from "./explain-left.ts";
 import { findExternal, isExternalFresh } from "./find-external.ts";
 import { findRollLimit } from "./find-roll-limit.ts";
@@ -50,7 +51,8 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
     if (!isChange) return [skew];
     return [...targets.map((end) => evaluateGate(end, paths)), skew];
   }
-  const inside = (world.edgesFrom.get(item.key) ?? []).map((edge) =>
+  const distant = isChange ? findEarlierWaveEdges(item, world) : [];
+  const inside = [...(world.edgesFrom.get(item.key) ?? []), ...distant].map((edge) =>
     endOf(world, edge, edge.target),
   );
   const targets = hearOutside(world, inside, look);
