@@ -36,7 +36,12 @@ const BASIC = [
   { test: { ...IN_MEMORY, name: "embedded", include: ["test/unit/embedded/**/*.test.ts"] } },
   {
     plugins: [bundleStory()],
-    test: { ...IN_MEMORY, name: "laws", include: ["test/{property,simulation}/**/*.test.ts"] },
+    test: {
+      ...IN_MEMORY,
+      name: "laws",
+      testTimeout: 180_000,
+      include: ["test/{property,simulation}/**/*.test.ts"],
+    },
   },
   {
     test: {

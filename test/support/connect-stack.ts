@@ -91,7 +91,7 @@ export function connectStack(to: StackConnection): {
     token: undefined,
     httpsProxy: undefined,
     noProxy: undefined,
-    searchPath: "/usr/local/bin:/usr/bin:/bin",
+    searchPath: pathWith("kubectl"),
     clock: to.clock,
   };
   const commits = chooseCommitter(config, stackConfig, to.folder);
