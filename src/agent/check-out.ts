@@ -87,13 +87,15 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     parsed.push(await parseRendered(file, options.cache, variables));
   }
   const content = joinContent(parsed);
+  // A broken symlink in a chart is found by both the selection and the renderer.
+  const reported = new Set(rendered.problems.map(({ where }) => where));
   const result = await assemble(
     commit,
     {
       ...content,
       leftOut: [...selected.unread, ...content.leftOut],
       problems: [
-        ...selected.problems,
+        ...selected.problems.filter(({ where }) => !reported.has(where)),
         ...rendered.problems,
         ...content.problems,
         ...findNamedFileProblems(options.path, content.leftOut),

@@ -109,7 +109,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
 
     const mark = await auditMark();
     const agent = startLockstep(["run"], options);
-    await eventually("started", () => agent.said().includes("in sync"));
+    await expect.poll(() => agent.said(), { timeout: 20_000 }).toContain("in sync");
     const commit = await place.commit({ "values.yaml": "tag: 2.0.0\n" });
     await eventually("upgraded", () => agent.said().includes(`in sync at ${commit.slice(0, 7)}`), {
       timeoutMs: 40_000,

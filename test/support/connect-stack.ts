@@ -21,6 +21,7 @@ import { pathWith } from "../real/programs.ts";
 /** How the stack reaches the repository that the test commits to. */
 export interface WrittenSource {
   readonly url: string;
+  readonly allowHosts?: readonly string[];
   readonly caFile?: string;
   readonly tokenFile?: string;
   readonly username?: string;
