@@ -50,8 +50,9 @@ export async function takeRevision(stack: Stack): Promise<void> {
 async function takeTurn(stack: Stack): Promise<void> {
   const { inputs } = stack;
   if (await inputs.refresh(stack.tip)) stack.refusedTip = "";
-  if (stack.desired !== undefined && (await isAnyServed(stack)))
+  if (stack.desired !== undefined && (await isAnyServed(stack))) {
     await tryRevision(stack, stack.desired.revision, await inputs.lastGood());
+  }
   if (stack.tip === stack.desired?.revision && inputs.areActive) {
     // Also after a bad tip: the branch was set back, and what was wrong with it is nobody's news any more.
     stack.problems = [];
@@ -63,8 +64,9 @@ async function takeTurn(stack: Stack): Promise<void> {
   const { content } = await readStackParent(stack);
   if (content.revision === "") return;
   const lastGood = await inputs.lastGood();
-  if (content.revision !== stack.tip || lastGood !== inputs.current)
+  if (content.revision !== stack.tip || lastGood !== inputs.current) {
     await tryRevision(stack, content.revision, lastGood);
+  }
 }
 
 /** Checks a commit out. Its problems are kept only when it is the tip: those of an older one are nobody's news. */

@@ -32,8 +32,9 @@ export function parseElement(text: string): ReadElement {
 }
 
 function parseOther(text: string): ReadElement {
-  if (text.length < 2 || text[1] !== ":")
+  if (text.length < 2 || text[1] !== ":") {
     return malformed(text, "has no colon as its second character");
+  }
   const [prefix, rest] = [text.slice(0, 2), text.slice(2)];
   if (prefix === "k:") return parseKeys(text, rest);
   if (prefix === "v:") return parseSetValue(text, rest);
@@ -88,8 +89,9 @@ function parseSetValue(text: string, rest: string): ReadElement {
 
 function parseIndex(text: string, rest: string): ReadElement {
   const index = Number(rest);
-  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index))
+  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index)) {
     return malformed(text, "is not a valid index");
+  }
   return readAs({ kind: "index", index });
 }
 

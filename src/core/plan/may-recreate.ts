@@ -24,8 +24,9 @@ export function findProtection({ manifest, live, isMember }: ObjectCase): string
   if (live !== undefined && !isMember) {
     return "there is no record that this stack applied it; delete it manually to have it replaced";
   }
-  if (isProtectedKind(manifest.id))
+  if (isProtectedKind(manifest.id)) {
     return `deleting a ${manifest.id.kind} also deletes other objects or data`;
+  }
   const mark = [manifest.body, live].map((each) => each && findKeepingMark(each)).find(Boolean);
   if (mark !== undefined) return mark;
   const policy = live === undefined ? undefined : findClaimPolicy(manifest.id, live);

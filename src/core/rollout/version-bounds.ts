@@ -85,8 +85,9 @@ function boundOf(
   choose: (versions: readonly Version[]) => Version | undefined,
 ): Bound {
   const strange = texts.find((text) => parseVersion(text) === undefined);
-  if (strange !== undefined)
+  if (strange !== undefined) {
     return { kind: "unknown", detail: `${strange} is not a valid version` };
+  }
   const version = choose(texts.flatMap((text) => parseVersion(text) ?? []));
   return version === undefined
     ? { kind: "unknown", detail: "it declares no version" }
