@@ -17,11 +17,12 @@ export async function checkOutAll(
   return Promise.all(
     stacks.map(async (stack) => {
       const variables = configuredVariables(stack);
-      if (variables?.isIncomplete === true)
+      if (variables?.isIncomplete === true) {
         outside.log.warn(
           "substitute.from is not read without a cluster; run lockstep plan to check for unset variables",
           { stack: stack.name },
         );
+      }
       const source = local?.get(stack) ?? outside.openSource(config, stack);
       try {
         return await checkOut(await source.findTip(), {

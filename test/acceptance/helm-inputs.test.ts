@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { objectAt, textAt } from "../../src/core/object/json.ts";
+import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";
 import { admin, describeReal, realCluster } from "../support/real-cluster.ts";
-import { folderWith, runTool } from "../support/render-stack.ts";
+import { configMap, folderWith, runTool } from "../support/render-stack.ts";
 import { openTestStack, type TestStack } from "../support/test-stack.ts";
 
 const CHART = {
@@ -55,6 +56,29 @@ async function install() {
   expect(await stack.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
   return { stack, installed: await stateOf(stack) };
 }
+
+describeReal("a chart that depends on an API", () => {
+  test("keeps its object while the API's server is down, even after a restart, and drops it with the API", async () => {
+    let apis = { apiVersions: ["metrics.example/v1"], silentGroups: new Array<string>() };
+    function wrapCluster(cluster: ClusterPort) {
+      return Object.assign(cluster, {
+        readCapabilities: async () => ({ kubeVersion: "v1.34.0", ...apis }),
+      });
+    }
+    const stack = await openTestStack({ wrapCluster });
+    await stack.commit({
+      "Chart.yaml": CHART["Chart.yaml"],
+      "templates/always.yaml": configMap("always"),
+      "templates/scaler.yaml": `{{ if .Capabilities.APIVersions.Has "metrics.example/v1" }}\n${configMap("scaler")}{{ end }}`,
+    });
+    await stack.sync();
+    apis = { apiVersions: [], silentGroups: ["metrics.example"] };
+    const restarted = await openTestStack({ like: stack, wrapCluster });
+    expect((await restarted.sync()).objects).toHaveLength(2);
+    apis = { apiVersions: [], silentGroups: [] };
+    expect((await restarted.sync()).objects).toHaveLength(1);
+  });
+});
 
 describeReal("a chart that generates values", () => {
   test("a restart and a new commit write nothing, and a deleted Secret returns with its values", async () => {

@@ -117,6 +117,24 @@ describeReal("variables", () => {
     expect(JSON.stringify([status, stack.logged])).not.toContain("classified");
   });
 
+  test("a process that rendered before another one stored the digest key adopts that key", async () => {
+    const late = await openTestStack({ config: FROM });
+    await put(late, "vars", {});
+    await admin().create({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "vars", namespace: late.namespace },
+      stringData: { DOMAIN: "classified" },
+    });
+    await late.commit(manifestFiles(ADDRESS));
+    await late.preview();
+    await (await openTestStack({ like: late, config: FROM })).sync();
+    const applied = await admin().get(targetIn(late.namespace, ADDRESS));
+    await late.pass();
+    expect(await late.sync()).toMatchObject({ inSync: true });
+    expect(await admin().get(targetIn(late.namespace, ADDRESS))).toEqual(applied);
+  });
+
   test("an object that Flux filled in is taken over only with its variables, and a script is applied as it is", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;

@@ -161,8 +161,9 @@ export class ForgeHttp {
   }
 
   async #dispatcher(): Promise<Dispatcher> {
-    if (this.#isClosed)
+    if (this.#isClosed) {
       throw new ForgeError("unreachable", `${this.#access.api}: the connection is closed`);
+    }
     this.#opening ??= this.#open();
     return await this.#opening;
   }

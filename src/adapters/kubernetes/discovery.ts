@@ -75,8 +75,9 @@ export class Discovery {
 
   /** @throws {ClusterError} */
   async capabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
-    if (isFresh || this.#version === undefined)
+    if (isFresh || this.#version === undefined) {
       this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
+    }
     const known = await (isFresh || this.#index === undefined ? this.#loadAgain() : this.#index);
     const names = [...known.index.values()]
       .flat()

@@ -177,8 +177,9 @@ export class KubernetesCluster implements ClusterPort {
     });
     if (servesKinds(ref.id)) this.#kindsChanged();
     // What is gone already was seen too late: the next look shows it.
-    if (answer.status === 404)
+    if (answer.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
+    }
     if (answer.status >= 400) throw refusalOf(answer, ref);
   }
 

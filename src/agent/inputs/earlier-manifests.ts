@@ -29,8 +29,9 @@ export async function readEarlier(
         wanted.has(key) &&
         !found.has(key) &&
         (wanted.get(key) ?? manifest.digest) === manifest.digest
-      )
+      ) {
         found.set(key, manifest);
+      }
     }
   }
   let isInGit = false;

@@ -37,8 +37,9 @@ export class GeneratedValues {
     const refused = new Map(desired.graph.refused);
     for (const [manifest, object] of objects) {
       const { body, conflicts } = keepLiveValues(object, replacements);
-      if (!isJsonEqual(this.#kept.get(manifest)?.body, body))
+      if (!isJsonEqual(this.#kept.get(manifest)?.body, body)) {
         this.#kept.set(manifest, { ...manifest, body });
+      }
       if (conflicts.length > 0 && desired.manifests.includes(manifest)) {
         refused.set(
           objectKey(manifest.id),

@@ -88,15 +88,17 @@ export class InputHistory {
     } else if (this.#secret === undefined) {
       const refs = earlierParents.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
       for (const earlier of (await ports.cluster.readMany(refs)).values()) {
-        if (earlier.kind === "present" && isInputsSecret(earlier.object))
+        if (earlier.kind === "present" && isInputsSecret(earlier.object)) {
           this.#load(earlier.object);
+        }
       }
     } else if (isInputsSecret(this.#secret)) this.#load(this.#secret);
-    else
+    else {
       this.#unusable = new ClusterError(
         "not-ours",
         `${objectKey(id)} was not created by Lockstep; rename it or the stack`,
       );
+    }
     return this.#entries;
   }
 
@@ -125,8 +127,9 @@ export class InputHistory {
       "base64",
     );
     const data = { k1: this.#takeKey(), [HISTORY_KEY]: history };
-    if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value))
+    if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {
       await this.#write(data);
+    }
   }
 
   async #write(data: JsonObject): Promise<void> {

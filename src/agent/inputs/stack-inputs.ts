@@ -75,8 +75,9 @@ export class StackInputs {
     const before = this.#capabilities;
     if (before !== undefined) await this.#readCapabilities(tip !== this.#tip);
     this.#tip = tip;
-    if (isSame(variables, this.#current.variables) && isSame(before, this.#capabilities))
+    if (isSame(variables, this.#current.variables) && isSame(before, this.#capabilities)) {
       return false;
+    }
     this.#current = {
       ...this.#optionsOf({ helm: this.#setup.config.helm, capabilities: this.#capabilities }),
       variables,
@@ -119,8 +120,9 @@ export class StackInputs {
       active === undefined ||
       active.digests.length === 0 ||
       [wanted, "all"].includes(active.recorded)
-    )
+    ) {
       return;
+    }
     await this.#checkKey(active);
     const { helm, variables, capabilities } = active.options;
     const [newest] = await this.#history.read();

@@ -69,8 +69,9 @@ export class VariableSources {
       const where = objectKey(source.id);
       if (sighting.kind === "present") {
         const isSecret = source.id.kind === "Secret";
-        for (const [name, value] of dataOf(sighting.object, isSecret))
+        for (const [name, value] of dataOf(sighting.object, isSecret)) {
           found.set(name, { value, isSecret });
+        }
       } else if (sighting.kind === "unreadable") {
         const what = `this source of variables cannot be read: ${sighting.reason}`;
         problems.push({ where, what, expected: "permission to get, list and watch it" });

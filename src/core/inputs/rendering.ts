@@ -20,13 +20,15 @@ export function markRendering(
   second: ParsedFile,
 ): ParsedFile {
   const { hasExternalInputs = false, secrets, secondText } = file;
-  if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined))
+  if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined)) {
     return first;
+  }
   if (!second.ok) return second;
   const { manifests } = first.value;
   const others = pairUp(manifests, second.value.manifests);
-  if (others === undefined)
+  if (others === undefined) {
     return { ok: false, problems: [unstableNames(file.path)], rest: manifests };
+  }
   const values = new SecretValues(withoutIdentities(secrets ?? [], manifests));
   const marked = manifests.map((manifest, index) => {
     const other = others[index] ?? manifest;

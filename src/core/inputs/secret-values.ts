@@ -91,8 +91,12 @@ export class SecretValues {
   #matchAt(text: string, index: number): number {
     let longest = 0;
     for (const length of this.#lengths) {
-      if (length > longest && this.#fragments.has(text.slice(index, index + length).toLowerCase()))
+      if (
+        length > longest &&
+        this.#fragments.has(text.slice(index, index + length).toLowerCase())
+      ) {
         longest = length;
+      }
     }
     return longest;
   }

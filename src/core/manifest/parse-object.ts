@@ -118,8 +118,9 @@ function below(source: ValueSource, index: number): ValueSource {
 }
 
 function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjects {
-  if (source.variables === undefined || findExclusion(written) !== undefined)
+  if (source.variables === undefined || findExclusion(written) !== undefined) {
     return parseSingle(written, source);
+  }
   const { value, faults, isChanged, usesSecret } = substitute(written, source.variables);
   const problems = faults.map(({ path, ...fault }) => ({ where: whereOf(source, path), ...fault }));
   if (problems.length > 0) return { ...NOTHING, problems };

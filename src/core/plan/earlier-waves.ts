@@ -19,8 +19,9 @@ export function findEarlierWaveEdges({ key, manifest }: ObjectCase, world: World
   const awaited = new Set(direct.map(({ target }) => objectKey(target)));
   const before = [...awaited].filter((target) => (waves.byObject.get(target) ?? own) < own);
   // A pending object of the previous wave holds this one, and waits for the earlier waves itself.
-  if (before.length === 0 || before.every((target) => world.cases.get(target)?.isPending))
+  if (before.every((target) => world.cases.get(target)?.isPending)) {
     return [];
+  }
   const edges: Edge[] = [];
   for (const [target, { ref, phase, step }] of world.decided) {
     const isSettled = (phase === "Ready" || phase === "Done") && step === undefined;
