@@ -99,6 +99,20 @@ describeReal("a chart that generates values", () => {
     expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installed);
   });
 
+  test("a renamed stack must name its release, and then keeps its objects", async () => {
+    const { stack, installed } = await install();
+    const like = { ...stack, name: `${stack.name}-new` };
+    const renamed = `renamedFrom: [${stack.name}]`;
+    const unnamed = await openTestStack({ like, config: [renamed] });
+    expect((await unnamed.sync()).problems[0]?.expected).toContain("helm.releaseName");
+    const named = await openTestStack({
+      like,
+      config: [renamed, `helm: { releaseName: ${stack.name} }`],
+    });
+    expect(await named.sync()).toMatchObject({ inSync: true });
+    expect(await stateOf(stack)).toEqual(installed);
+  });
+
   test("changed values reach the Secret and its pods, are no drift, and keep the password", async () => {
     const { stack, installed } = await install();
     const config = ["helm: { values: { level: debug, hasUrl: true } }", "secrets: { window: 0s }"];

@@ -81,7 +81,13 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       tokenEnv: source.tokenEnv,
       caFile: source.caFile,
     },
-    helm: { ...written.helm, releaseName: written.helm.releaseName ?? written.name },
+    helm: {
+      ...written.helm,
+      releaseName: written.helm.releaseName ?? written.name,
+      ...(written.helm.releaseName === undefined && written.renamedFrom.length > 0
+        ? { needsReleaseName: true }
+        : {}),
+    },
     decryption: written.decryption,
     remotes: { allowHosts, credentials },
     namespace: written.namespace,

@@ -3,6 +3,8 @@ import type { JsonObject } from "../object/json.ts";
 /** `stacks[].helm`, with defaults filled in. */
 export interface HelmSettings {
   readonly releaseName: string;
+  /** The stack was renamed, so its name may not be that of the installed release. */
+  readonly needsReleaseName?: boolean;
   /** Relative to the chart's folder, or to the repository's root with a leading `/`. Later files win. */
   readonly valuesFiles: readonly string[];
   /** Applied after the files. */

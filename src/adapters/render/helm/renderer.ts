@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { folderOf } from "../../../core/manifest/folder-path.ts";
 import { textAt } from "../../../core/object/json.ts";
+import { RenderError } from "../../../core/render/error.ts";
 import type { HelmSettings } from "../../../core/render/settings.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
@@ -29,6 +30,14 @@ async function prepare(
   context: RenderContext,
   { builder, downloads }: Tools,
 ): Promise<RenderJob> {
+  if (context.helm.needsReleaseName === true) {
+    const what = "the stack was renamed, and a new release name would replace the chart's objects";
+    throw new RenderError({
+      where,
+      what,
+      expected: "helm.releaseName, set to the name of the installed release",
+    });
+  }
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new Inputs(where);
   const folder = folderOf(where);
