@@ -152,6 +152,7 @@ export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
   agent.source.tip = tip.revision;
   agent.stack.tip = tip.revision;
   agent.stack.desired = tip.desired;
+  agent.stack.inputs.activate(tip.desired, agent.stack.inputs.current);
 }
 
 /** One whole pass of the real code. @returns `undefined` when the process was killed in it. */
