@@ -33,6 +33,8 @@ const YAML_FAULT = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 
 /** What of a pod's spec an update may not change: the server shows its own structs line by line. */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
+/** A place in the source of Kubernetes, which depends on how the server was built. */
+const SCHEME = /pkg\/[\w/]+\/scheme\.go:\d+/g;
 /** An object in a message; the real server shows its own structs, whose fields have other names. */
 const SHOWN_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 
@@ -143,6 +145,7 @@ function normalizeText(text: string, names: ChosenNames): string {
   here = here.replaceAll(QUOTED_OBJECT, (quoted) => quotedKeysInOrder(quoted, names));
   return here
     .replaceAll(STRUCT_DIFF, "")
+    .replaceAll(SCHEME, "<scheme>")
     .replaceAll(SHOWN_OBJECT, "<object>")
     .replace(AGE, "<age>")
     .replaceAll(TIME, "<time>")
