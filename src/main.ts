@@ -47,7 +47,7 @@ import { siblingPreview } from "./cli/sibling-preview.ts";
 import { AgentError } from "./core/agent-error.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/embedded-error.ts";
-import { type OpenEmbedded, openEmbedded } from "./embedded/open-embedded.ts";
+import type { OpenEmbedded } from "./embedded/open-embedded.ts";
 import { serveAgent } from "./web/serve-agent.ts";
 
 const environment = readEnvironment(process.env);
@@ -265,6 +265,8 @@ function connect(
 /** Starts or joins it once, whoever asks. */
 async function startEmbedded(config: AgentConfig, configFolder: string): Promise<OpenEmbedded> {
   const { listen, podStartMs } = config.cluster.embedded;
+  // A third of all modules, which commands on a real cluster never need.
+  const { openEmbedded } = await import("./embedded/open-embedded.ts");
   embedded ??= openEmbedded({
     workDir: resolve(configFolder, config.agent.workDir),
     listen,
