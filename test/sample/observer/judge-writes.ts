@@ -122,13 +122,17 @@ function mustSettle(
 /** The target goes down: no dependent may run more, by its own word or by Git's. */
 function judgeFall(write: Write, evidence: Evidence): readonly Finding[] {
   const { after } = write;
-  const git = evidence.commits.get(after.commit);
+  const newestFirst = [...evidence.commits].toReversed();
+  // A revert carries an old commit, whose edge may be gone in the commit that the dependent has by now.
+  function targetsInGit(name: string, commit: string | undefined): readonly string[] {
+    return newestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? [];
+  }
   return evidence.history.names().flatMap((name) => {
     const states = statesOf(name, write, evidence);
     const isDependent = states.every(
       ({ object }) =>
         object?.targets.includes(after.name) === true ||
-        git?.get(name)?.includes(after.name) === true,
+        targetsInGit(name, object?.commit).includes(after.name),
     );
     if (!isDependent) return [];
     const ceil = Math.min(...states.map(({ highest }) => highest));
