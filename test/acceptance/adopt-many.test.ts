@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { groupBy } from "../../src/core/graph/group-by.ts";
 import {
+  isJsonEqual,
   isJsonObject,
   type JsonObject,
   listAt,
@@ -13,6 +14,7 @@ import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { takeDice } from "../simulation/dice.ts";
 import { drawEdits, type MadeEdit, patchOf, styledFiles } from "../support/adopted-stack.ts";
 import { auditMark } from "../support/audit-log.ts";
+import { eventually } from "../support/eventually.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";
 import { type GiteaClone, openGiteaClone } from "../support/gitea-clone.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../support/gitea-stack.ts";
@@ -112,7 +114,19 @@ async function offer(scene: Scene, edits: readonly MadeEdit[]): Promise<void> {
       targets.push(first.target);
     }),
   );
-  await untilSeen(stack, ...targets);
+  // A pass cannot judge a Deployment while its controller keeps writing it.
+  await eventually(
+    "the controllers are at rest",
+    async () => {
+      const before = await Promise.all(targets.map(async (target) => admin().get(target)));
+      await untilSeen(stack, ...targets);
+      await stack.pass();
+      const after = await Promise.all(targets.map(async (target) => admin().get(target)));
+      return isJsonEqual(before, after);
+    },
+    { timeoutMs: 60_000 },
+  );
+  await settle(stack);
   clock.move(EVERY_MS);
   await passes(stack, 1);
   await settle(stack);
