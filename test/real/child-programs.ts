@@ -40,7 +40,10 @@ export class ChildPrograms {
   /** Starts a program with its output in `<folder>/<name>.log`. */
   start(name: string, file: string, args: readonly string[]): ChildProgram {
     const log = openSync(join(this.#folder, `${name}.log`), "a");
-    const child = spawn(file, args, { cwd: this.#folder, stdio: ["ignore", log, log] });
+    // The servers are Go programs: less garbage collection leaves more CPU for the tests.
+    // oxlint-disable-next-line node/no-process-env -- passed on unread
+    const env = { GOGC: "300", ...process.env };
+    const child = spawn(file, args, { cwd: this.#folder, env, stdio: ["ignore", log, log] });
     closeSync(log);
     const { pid } = child;
     if (pid === undefined) throw new Error(`${file} did not start`);
