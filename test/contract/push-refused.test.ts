@@ -58,7 +58,10 @@ test.each(RULES)("%s: which branch, what the server said, and what to do", async
   const { folder, url } = await world.makeRepository();
   await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
   const hook = join(folder, "hooks", "pre-receive");
-  await writeFile(hook, `#!/bin/sh\ncat >&2 <<'END'\n${words}\nEND\nexit 1\n`);
+  await writeFile(
+    hook,
+    `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${words}\nEND\nexit 1\n`,
+  );
   await chmod(hook, 0o755);
   const said = await refusalOf(world.openLedger(url).commit(change("1")));
   const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
