@@ -77,7 +77,7 @@ test("a hook's words that come in pieces are whole words", async () => {
   const { folder, url } = await world.makeRepository();
   const hook = join(folder, "hooks", "pre-receive");
   const pieces = ["not on Fri", "days, Zo\\303", "\\253 says"];
-  const lines = pieces.map((piece) => `printf '${piece}' >&2\nsleep 0.1`);
+  const lines = pieces.map((piece) => `printf '${piece}' >&2\nnode -e 'setTimeout(Date, 100)'`);
   await writeFile(hook, ["#!/bin/sh", ...lines, "exit 1", ""].join("\n"));
   await chmod(hook, 0o755);
   expect(await refusalOf(world.openLedger(url).commit(change("1")))).toContain(
