@@ -16,12 +16,15 @@ const COMMON = {
 const IN_MEMORY = { ...COMMON, pool: "threads", maxWorkers: "100%", sequence: { groupOrder: 1 } };
 
 /** Tests that share the CPU with the servers and programs they start. */
-const WITH_PROCESSES = { ...COMMON, maxWorkers: 2, sequence: { groupOrder: 2 } };
+const WITH_PROCESSES = { ...COMMON, maxWorkers: 2, sequence: { groupOrder: 3 } };
 
 const CONTROL_PLANE = ["test/real/global-setup.ts"];
 
 /** The CLI tests that need neither a real cluster nor kubectl. */
 const STANDALONE_CLI = "test/cli/{arguments,confirm-prune,demo,embedded-trouble,validate}.test.ts";
+
+/** Its sync of 1,000 field managers comes close to its time limit even on an idle machine. */
+const RUNS_ALONE = "test/acceptance/transfer-limits.test.ts";
 
 /** `npm test`: these need only Node and Git. */
 const BASIC = [
@@ -61,6 +64,15 @@ const REAL = [
   {
     test: {
       ...WITH_PROCESSES,
+      name: "alone",
+      include: [RUNS_ALONE],
+      globalSetup: CONTROL_PLANE,
+      sequence: { groupOrder: 2 },
+    },
+  },
+  {
+    test: {
+      ...WITH_PROCESSES,
       name: "programs",
       include: ["test/programs/**/*.test.ts"],
       maxConcurrency: 12,
@@ -96,11 +108,12 @@ const REAL = [
       ...WITH_PROCESSES,
       name: "cluster",
       include: ["test/acceptance/**/*.test.ts"],
+      exclude: [RUNS_ALONE],
       globalSetup: CONTROL_PLANE,
       // Concurrent scenarios spend most of their time waiting for pods.
       maxConcurrency: 10,
       // Last, because the objects that these tests leave behind keep the control plane busy.
-      sequence: { groupOrder: 3 },
+      sequence: { groupOrder: 4 },
     },
   },
 ];

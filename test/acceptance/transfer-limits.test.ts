@@ -17,6 +17,8 @@ import { untilSeen } from "../support/until-seen.ts";
 
 const MANAGERS = 1000;
 const BIG_BYTES = 900_000;
+/** Several times what it takes on an idle machine. */
+const TIME_MAX_MS = 40_000;
 
 /** A stack that has applied a ConfigMap with `one` and `two` and more data. */
 async function openWith(data: JsonObject = {}): Promise<{ stack: TestStack; target: Target }> {
@@ -57,9 +59,7 @@ async function drop(stack: TestStack, target: Target, data: JsonObject = {}): Pr
 }
 
 describeReal("Ownership at its limits", () => {
-  test("B7: a thousand managers own what Git drops, each with an addition of its own: all of it goes", {
-    timeout: 180_000,
-  }, async () => {
+  test("B7: a thousand managers own what Git drops, each with an addition of its own: all of it goes, in bounded time", async () => {
     const { stack, target } = await openWith();
     const names = Array.from({ length: MANAGERS }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
@@ -69,10 +69,12 @@ describeReal("Ownership at its limits", () => {
       ...names.map((name) => entry(name, { "f:data": { "f:two": {}, [`f:${name}`]: {} } })),
     ]);
     expect(entriesOf(await admin().get(target))).toHaveLength(MANAGERS + 1);
+    const startedAt = performance.now();
 
     const after = await drop(stack, target);
 
     expect([after["data"], entriesOf(after)]).toEqual([{ one: "1" }, ["lockstep Apply"]]);
+    expect(performance.now() - startedAt).toBeLessThan(TIME_MAX_MS);
   });
 
   test("B7: from an object of nearly one MiB a co-owned field goes like from any other", async () => {
