@@ -1,6 +1,6 @@
-import { access, constants } from "node:fs/promises";
 import { delimiter, resolve } from "node:path";
 import { SourceError } from "../../core/source-error.ts";
+import { findExecutable } from "../files/executable.ts";
 
 const INSTALL = {
   ssh: "install OpenSSH (apt-get install openssh-client) to use SSH repositories",
@@ -13,16 +13,8 @@ export async function requireProgram(
   name: keyof typeof INSTALL,
   searchPath: string,
 ): Promise<string> {
-  for (const folder of searchPath.split(delimiter).filter((each) => each !== "")) {
-    const path = resolve(folder, name);
-    if (
-      await access(path, constants.X_OK).then(
-        () => true,
-        () => false,
-      )
-    ) {
-      return path;
-    }
-  }
+  const folders = searchPath.split(delimiter).filter((each) => each !== "");
+  const path = await findExecutable(folders.map((folder) => resolve(folder, name)));
+  if (path !== undefined) return path;
   throw new SourceError("program-missing", `${name} is not on the PATH; ${INSTALL[name]}`);
 }

@@ -21,7 +21,8 @@ const ARGO_HOOK = "argocd.argoproj.io/hook";
 const HELM_HOOK = "helm.sh/hook";
 const WAVE = "argocd.argoproj.io/sync-wave";
 
-const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
+/** Kinds that run to completion. */
+export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 
 /**
  * The events of each phase, in lower case.

@@ -1,4 +1,4 @@
-import type { Lint, Manifest } from "../manifest/manifest.ts";
+import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
 import { quoted } from "../manifest/quoted.ts";
 import { objectAt, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
@@ -32,7 +32,10 @@ export function expandHooks(written: readonly Manifest[]): Expansion {
   return {
     manifests,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
-    lints: skipped.map((each) => ({ where: whereOf(each), what: describeExclusion(each.body) })),
+    lints: skipped.map((each) => ({
+      where: placeText(each.place),
+      what: describeExclusion(each.body),
+    })),
     problems: findProblems(manifests),
   };
 }
@@ -66,7 +69,7 @@ function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
   if (excess !== undefined) {
     return [
       {
-        where: whereOf(excess),
+        where: placeText(excess.place),
         what: "the stack has too many hooks",
         expected: `at most ${HOOKS_MAX}`,
       },
@@ -75,12 +78,8 @@ function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
   return manifests
     .filter(({ hook, body }) => hook === undefined && eventsOf(body).length > 0)
     .map((each) => ({
-      where: whereOf(each),
+      where: placeText(each.place),
       what: `${objectKey(each.id)}: unknown hook ${quoted(eventsOf(each.body).join(","))}`,
       expected: "a hook of Helm or Argo CD, such as pre-upgrade or PreSync",
     }));
-}
-
-function whereOf({ place }: Manifest): string {
-  return `${place.file}:${place.line}:${place.column}`;
 }

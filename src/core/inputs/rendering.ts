@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../control-keys.ts";
+import { TASK_KINDS } from "../hooks/annotations.ts";
 import type { Lint, Manifest } from "../manifest/manifest.ts";
 import { pathText } from "../manifest/path-text.ts";
 import type { ParsedFile, WrittenManifest } from "../manifest/written-manifest.ts";
@@ -9,9 +10,6 @@ import type { Problem } from "../problem.ts";
 import type { RenderedFile } from "../render/rendered-file.ts";
 import { findGeneratedFields, type GeneratedField, setField } from "./generated-fields.ts";
 import { SecretValues } from "./secret-values.ts";
-
-/** Kinds that run once, so that nothing refers to them by name. */
-const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 
 /** Notes on each manifest of a file which fields are generated, and whether it holds secret values. */
 export function markRendering(
@@ -83,7 +81,7 @@ function pairUp(
 function unstableNames(where: string): Problem {
   return {
     where,
-    what: "the objects have other names on each render, so each render would replace them",
+    what: "the objects have different names on each render, so each render would replace them",
     expected: "names without random or time-based parts",
   };
 }

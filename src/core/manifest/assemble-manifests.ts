@@ -7,6 +7,7 @@ import type { Problem } from "../problem.ts";
 import { CLUSTER_SCOPED_KINDS } from "./cluster-scoped-kinds.ts";
 import { findDuplicateItems } from "./find-duplicate-items.ts";
 import type { Lint, Manifest, ManifestPlace, ScopeOf } from "./manifest.ts";
+import { placeText } from "./manifest.ts";
 import { quoted } from "./quoted.ts";
 import type { WrittenManifest } from "./written-manifest.ts";
 
@@ -199,8 +200,4 @@ function comparePlaces(a: ManifestPlace, b: ManifestPlace): number {
 function compareTexts(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
-}
-
-function placeText({ file, line, column }: ManifestPlace): string {
-  return `${file}:${String(line)}:${String(column)}`;
 }

@@ -19,6 +19,10 @@ export interface ManifestPlace {
   readonly column: number;
 }
 
+export function placeText({ file, line, column }: ManifestPlace): string {
+  return `${file}:${line}:${column}`;
+}
+
 /** What is known about a manifest that depends on a chart, variables or a decryption key. */
 export interface Rendering {
   readonly generated: readonly GeneratedField[];

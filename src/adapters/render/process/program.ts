@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
-import { access, constants } from "node:fs/promises";
 import { basename, delimiter, isAbsolute, join } from "node:path";
 import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/render/error.ts";
 import { SourceError } from "../../../core/source-error.ts";
+import { findExecutable } from "../../files/executable.ts";
 import { atExit } from "./exit.ts";
 
 const OUTPUT_MIB_MAX = 64;
@@ -38,16 +38,10 @@ export async function findProgram(
   where: string,
 ): Promise<string> {
   const folders = (variables["PATH"] ?? "").split(delimiter).filter(isAbsolute);
-  for (const path of program.names.flatMap((name) => folders.map((each) => join(each, name)))) {
-    if (
-      await access(path, constants.X_OK).then(
-        () => true,
-        () => false,
-      )
-    ) {
-      return path;
-    }
-  }
+  const path = await findExecutable(
+    program.names.flatMap((name) => folders.map((each) => join(each, name))),
+  );
+  if (path !== undefined) return path;
   const what = `${program.names[0]} is not installed; get it from ${program.installUrl}`;
   const expected = `${program.names.join(" or ")} on the PATH`;
   throw new RenderError({ where, what, expected }, { isTransient: true });
