@@ -31,6 +31,8 @@ const MISSES_MAX = 1_000;
 /** What discovery told. */
 interface Discovered {
   readonly index: KindIndex;
+  /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
+  readonly apiVersions: readonly string[];
   /** By group: why not all of its kinds are known. */
   readonly failures: ReadonlyMap<string, ClusterError>;
   /** Groups with a server of their own that does not answer: the kinds that it had are not served now, and nobody knows them. */
@@ -79,12 +81,10 @@ export class Discovery {
       this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
     const known = await (isFresh || this.#index === undefined ? this.#loadAgain() : this.#index);
-    const names = [...known.index.values()]
-      .flat()
-      .flatMap((kind) => [apiVersionOf(kind), `${apiVersionOf(kind)}/${kind.kind}`]);
+
     return {
       kubeVersion: this.#version,
-      apiVersions: [...new Set(names)].toSorted(),
+      apiVersions: known.apiVersions,
       silentGroups: silentIn(known),
     };
   }
@@ -122,7 +122,8 @@ export class Discovery {
         this.#askCore(failures),
         this.#askGroups(failures, silent),
       ]);
-      return { index: indexKinds([...core, ...groups]), failures, silent };
+      const index = indexKinds([...core, ...groups]);
+      return { index, apiVersions: listApiVersions(index), failures, silent };
     } catch (error) {
       // A failure is not kept: the next question asks the server.
       this.#index = undefined;
@@ -171,6 +172,13 @@ export class Discovery {
     if (answer.status === 200) return answer.body;
     throw translateRefusal(answer, { what: "discovery", isSecret: false });
   }
+}
+
+function listApiVersions(index: KindIndex): readonly string[] {
+  const names = [...index.values()]
+    .flat()
+    .flatMap((kind) => [apiVersionOf(kind), `${apiVersionOf(kind)}/${kind.kind}`]);
+  return [...new Set(names)].toSorted();
 }
 
 function silentIn({ failures, silent }: Discovered): readonly string[] {

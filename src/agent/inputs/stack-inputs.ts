@@ -28,7 +28,8 @@ type Setup = HistorySetup & {
 
 interface Active {
   readonly options: InputOptions;
-  readonly digests: readonly string[];
+  /** Some manifest depends on the inputs. */
+  readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
   readonly keyCheck: string | undefined;
   recorded: "nothing" | "settings" | "all";
@@ -104,7 +105,7 @@ export class StackInputs {
   activate({ manifests }: Desired, options: InputOptions): void {
     const digests = manifests.flatMap(({ digest }) => digest ?? []);
     const keyCheck = digests.some((digest) => isSensitive(digest)) ? this.#keyCheck : undefined;
-    this.#active = { options, digests, keyCheck, recorded: "nothing" };
+    this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
   }
 
   /** Another process may have applied other inputs meanwhile. */
@@ -116,11 +117,7 @@ export class StackInputs {
   async record(hasWrites: boolean): Promise<void> {
     const active = this.#active;
     const wanted = hasWrites ? "all" : "settings";
-    if (
-      active === undefined ||
-      active.digests.length === 0 ||
-      [wanted, "all"].includes(active.recorded)
-    ) {
+    if (active?.isUsed !== true || [wanted, "all"].includes(active.recorded)) {
       return;
     }
     await this.#checkKey(active);
@@ -198,7 +195,8 @@ export class StackInputs {
       ) ?? [];
     this.#capabilities = {
       kubeVersion,
-      apiVersions: [...new Set([...apiVersions, ...kept])].toSorted(),
+      apiVersions:
+        kept.length === 0 ? apiVersions : [...new Set([...apiVersions, ...kept])].toSorted(),
     };
     return this.#capabilities;
   }
