@@ -165,7 +165,7 @@ function findWrongEnd(values: Values): readonly Problem[] {
   const written = textOf(values, "until");
   const isTime = written === undefined || parseDuration(written) !== undefined || isMoment(written);
   if (isTime) return [];
-  const expected = "resume after a duration such as 2h, or at a time such as 2030-01-31T12:00:00Z";
+  const expected = "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z";
   return [
     { where: "--until", what: `invalid duration or time ${JSON.stringify(written)}`, expected },
   ];

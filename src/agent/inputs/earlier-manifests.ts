@@ -2,6 +2,7 @@ import type { Manifest } from "../../core/manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { SourceError } from "../../core/source-error.ts";
 import { explainLostCommit } from "../../core/wording/explain-lost-commit.ts";
+import { shortCommit } from "../../core/wording/short-commit.ts";
 import { checkOut } from "../check-out.ts";
 import { checkOutOptions } from "../refresh-source.ts";
 import type { Stack } from "../stack.ts";
@@ -42,20 +43,23 @@ export async function readEarlier(
     const hasHistory =
       stack.setup.config.substitute !== undefined ||
       [...wanted.values()].some((digest) => digest !== undefined);
-    for (const inputs of hasHistory && found.size < wanted.size
-      ? await stack.inputs.earlier()
-      : []) {
-      if (found.size < wanted.size) await search(inputs);
+    if (!hasHistory || found.size === wanted.size) return found;
+    for (const inputs of await stack.inputs.earlier()) {
+      await search(inputs);
+      if (found.size === wanted.size) break;
     }
     return found;
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     // A registry that only the earlier commit uses may be gone for good, and must not block the move away from it.
     const answer = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
+    const cause = isInGit
+      ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
+      : explainLostCommit(commit, answer);
     const message =
       error.code === "unverified-commit"
         ? `ignoring the revision annotation of live objects: ${error.message}`
-        : explainLostCommit(commit, answer);
+        : cause;
     stack.setup.ports.log.warn(message, {
       stack: stack.setup.config.name,
       code: error.code,
