@@ -5,6 +5,7 @@ import { findDependentKinds } from "../core/graph/find-dependent-kinds.ts";
 import { APPLY_SET_KEYS } from "../core/inventory/apply-set.ts";
 import { readParent } from "../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../core/object/json.ts";
+import { mayDeclareVersion } from "../core/object/kind-family.ts";
 import { annotationOf, labelOf } from "../core/object/live-object.ts";
 import {
   apiVersionOf,
@@ -15,7 +16,6 @@ import {
 } from "../core/object/object-id.ts";
 import type { FoundDependents, UnseenKind } from "../core/plan/found-dependents.ts";
 import type { Question } from "../core/plan/plan.ts";
-import { mayDeclareVersion } from "../core/rollout/kind-family.ts";
 import { memberSets } from "./member-sets.ts";
 import type { Stack } from "./stack.ts";
 

@@ -1,5 +1,5 @@
 import { type Json, valueAt } from "../object/json.ts";
-import { workloadFamilyOfKind } from "../rollout/kind-family.ts";
+import { workloadFamilyOfKind } from "../object/kind-family.ts";
 import { type EntryFault, type EntryPlace, findKindFaults } from "./find-kind-faults.ts";
 
 /** What is wrong with entries of a stack's `health` that are right each by itself. */

@@ -1,7 +1,7 @@
 import { suggestKey } from "../config/suggest-key.ts";
 import { CONTROL_KEYS } from "../control-keys.ts";
 import { type JsonObject, objectAt, type Step } from "../object/json.ts";
-import { workloadFamilyOf } from "../rollout/kind-family.ts";
+import { workloadFamilyOf } from "../object/kind-family.ts";
 import { quoted } from "./quoted.ts";
 
 /** A remark about a member of a manifest. */

@@ -1,5 +1,5 @@
+import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
-import { isBuiltInKind, workloadFamilyOf } from "../rollout/kind-family.ts";
 import type { ObjectPlan } from "./plan.ts";
 import { restsAsItIs } from "./rests-as-it-is.ts";
 import { isFresh, type World } from "./world.ts";

@@ -1,4 +1,5 @@
 import { valueAt } from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
 import { isTerminating } from "../object/live-object.ts";
 import { assessByRule } from "./assess-by-rule.ts";
 import type { Verdict } from "./blocker.ts";
@@ -6,7 +7,6 @@ import { chooseKindRule } from "./choose-kind-rule.ts";
 import { conditionStatus, conditionText } from "./condition.ts";
 import { findStallCause, isFailFast } from "./find-stall-cause.ts";
 import { hasNeverWrittenStatus } from "./has-never-written-status.ts";
-import { isBuiltInKind } from "./kind-family.ts";
 import { isObserved, notObservedText } from "./observed-generation.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 import { failed, firstShut, OK, waiting } from "./verdict.ts";

@@ -1,4 +1,5 @@
 import type { JsonObject } from "../object/json.ts";
+import { isElasticKind } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 import { assessApiService } from "./assess-api-service.ts";
@@ -19,7 +20,6 @@ import { assessService } from "./assess-service.ts";
 import { assessStatefulSet } from "./assess-stateful-set.ts";
 import { assessVolume } from "./assess-volume.ts";
 import type { Verdict } from "./blocker.ts";
-import { isElasticKind } from "./kind-family.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 import { OK } from "./verdict.ts";
 

@@ -1,9 +1,9 @@
 import { CONTROL_KEYS } from "../control-keys.ts";
 import { type FieldPath, fieldAt, memberPath } from "../expression/field-path.ts";
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
+import { isElasticKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
-import { isElasticKind, podShapeOf, workloadFamilyOf } from "./kind-family.ts";
 
 /** Where a kind without a pod template says its version. */
 export interface VersionPath {

@@ -1,8 +1,8 @@
 import { type Json, type JsonObject, listAt, textAt } from "../object/json.ts";
+import { workloadFamilyOf } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
 import type { StallCause } from "./blocker.ts";
 import { conditionOf, conditionStatus } from "./condition.ts";
-import { workloadFamilyOf } from "./kind-family.ts";
 import { findPodRevisions, presentReplicaSet } from "./pod-revisions.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 

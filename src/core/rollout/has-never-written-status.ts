@@ -1,5 +1,5 @@
 import { listAt, objectAt, valueAt } from "../object/json.ts";
-import { isBuiltInKind, isElasticKind } from "./kind-family.ts";
+import { isBuiltInKind, isElasticKind } from "../object/kind-family.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
+import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { generationOf, idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
-import { isBuiltInKind, workloadFamilyOf } from "./kind-family.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 
 /**

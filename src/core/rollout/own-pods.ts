@@ -1,7 +1,7 @@
 import { isSelected } from "../graph/label-index.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt, valueAt } from "../object/json.ts";
+import { isElasticKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { idOf, labelOf, uidOf } from "../object/live-object.ts";
-import { isElasticKind, workloadFamilyOf } from "./kind-family.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 
 /**

@@ -6,6 +6,7 @@ import {
   objectAt,
   textAt,
 } from "../object/json.ts";
+import { workloadFamilyOf } from "../object/kind-family.ts";
 import {
   annotationOf,
   isTerminating,
@@ -13,7 +14,6 @@ import {
   podTemplateOf,
   uidOf,
 } from "../object/live-object.ts";
-import { workloadFamilyOf } from "./kind-family.ts";
 import { isObserved } from "./observed-generation.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./own-pods.ts";
 import type { RolloutReading } from "./rollout-reading.ts";

@@ -1,6 +1,6 @@
 import { type JsonObject, objectAt } from "../object/json.ts";
+import { isElasticKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
-import { isElasticKind, workloadFamilyOf } from "./kind-family.ts";
 
 /** Which pods may be those of an object; `undefined`: it has none to look for. */
 export interface PodSelection {

@@ -1,5 +1,6 @@
 import type { Edge } from "../graph/edge.ts";
 import { type JsonObject, numberAt } from "../object/json.ts";
+import { podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
 import {
   declaredVersion,
@@ -10,7 +11,6 @@ import {
   type VersionPlace,
   versionAtPlace,
 } from "./declared-version.ts";
-import { podShapeOf, workloadFamilyOf } from "./kind-family.ts";
 import { isObserved } from "./observed-generation.ts";
 import { ownPods } from "./own-pods.ts";
 import type { RolloutReading } from "./rollout-reading.ts";

@@ -1,6 +1,6 @@
-import { type JsonObject, objectAt } from "../object/json.ts";
-import { idOf } from "../object/live-object.ts";
-import { kindKey, parseKind } from "../object/object-id.ts";
+import { type JsonObject, objectAt } from "./json.ts";
+import { idOf } from "./live-object.ts";
+import { kindKey, parseKind } from "./object-id.ts";
 
 /** The kinds that run pods which a reading can show. */
 export type WorkloadFamily =
