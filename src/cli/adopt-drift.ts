@@ -1,4 +1,4 @@
-import { type Adoptable, findAdoptable } from "../agent/find-adoptable.ts";
+import { type Adoptable, findAdoptable } from "../agent/operations/preview.ts";
 import { planAdoption } from "../core/adopt/plan-adoption.ts";
 import type { Drift } from "../core/drift/drift.ts";
 import { objectKey, parseObjectId } from "../core/object/object-id.ts";

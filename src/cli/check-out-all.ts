@@ -1,6 +1,6 @@
-import { type CheckOut, checkOut } from "../agent/check-out.ts";
-import { configuredVariables } from "../agent/inputs/variable-sources.ts";
-import { openSourceCache } from "../agent/source-cache.ts";
+import { openSourceCache } from "../agent/render/source-cache.ts";
+import { type CheckOut, checkOut } from "../agent/source/checkout.ts";
+import { configuredVariables } from "../agent/source/variable-sources.ts";
 import type { AgentConfig, StackConfig } from "../core/config/agent-config.ts";
 import { compileTemplates } from "../core/restart/compile-templates.ts";
 import { compileHealth } from "../core/rollout/compile-health.ts";

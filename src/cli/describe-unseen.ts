@@ -1,5 +1,5 @@
-import { refreshTip } from "../agent/refresh-source.ts";
-import type { Stack } from "../agent/stack.ts";
+import type { Stack } from "../agent/reconcile/reconciler.ts";
+import { refreshTip } from "../agent/source/tracker.ts";
 import type { StackStatus } from "../core/report/status-document.ts";
 import { isRemoteUrl } from "../core/source/address.ts";
 

@@ -1,4 +1,4 @@
-import type { LeavingStack } from "../agent/leaving-stack.ts";
+import type { LeavingStack } from "../agent/operations/release/state.ts";
 import type { StackConfig } from "../core/config/agent-config.ts";
 import { CONTROL_KEYS } from "../core/control-keys.ts";
 import { parentId } from "../core/inventory/stack-parent.ts";

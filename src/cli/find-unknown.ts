@@ -1,6 +1,9 @@
-import { readOwnParent, readParentStatus } from "../agent/leaving-parents.ts";
-import { type LeavingStack } from "../agent/leaving-stack.ts";
-import { readStatus } from "../agent/read-status.ts";
+import {
+  type LeavingStack,
+  readOwnParent,
+  readParentStatus,
+} from "../agent/operations/release/state.ts";
+import { readStatus } from "../agent/state/store.ts";
 import { suggestKey } from "../core/config/suggest-key.ts";
 import { CONTROL_KEYS } from "../core/control-keys.ts";
 import { type ObjectId, objectKey } from "../core/object/object-id.ts";

@@ -1,5 +1,5 @@
-import type { LiveView } from "../agent/live-view.ts";
-import type { Stack } from "../agent/stack.ts";
+import type { LiveView } from "../agent/reconcile/live-view.ts";
+import type { Stack } from "../agent/reconcile/reconciler.ts";
 import type { AgentConfig, StackConfig } from "../core/config/agent-config.ts";
 import type { Parsed } from "../core/problem.ts";
 import type { DemoStage } from "../ports/demo-stage.ts";

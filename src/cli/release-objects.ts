@@ -1,10 +1,9 @@
-import type { LeavingStack } from "../agent/leaving-stack.ts";
-import { letGo } from "../agent/let-go.ts";
-import { type LeftStack, letGoOfStack, ownersOf } from "../agent/let-go-of-stack.ts";
-import { closeStack } from "../agent/open-stack.ts";
-import { takeTurn } from "../agent/take-turn.ts";
-import type { ObjectKey, ObjectRef } from "../core/object/object-id.ts";
-import { objectKey } from "../core/object/object-id.ts";
+import { letGo } from "../agent/operations/release/object.ts";
+import { type LeftStack, letGoOfStack, ownersOf } from "../agent/operations/release/stack.ts";
+import type { LeavingStack } from "../agent/operations/release/state.ts";
+import { takeTurn } from "../agent/operations/release/turn.ts";
+import { closeStack } from "../agent/reconcile/reconciler.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../core/object/object-id.ts";
 import type { ReleaseDocument } from "../core/report/release-document.ts";
 import type { StackStatus } from "../core/report/status-document.ts";
 import type { Command } from "./command.ts";

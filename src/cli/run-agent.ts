@@ -1,6 +1,6 @@
-import { openHookDesk } from "../agent/hook-desk.ts";
-import { type LiveRecord, openLiveRecord } from "../agent/live-view.ts";
-import { runStack } from "../agent/run-stack.ts";
+import { type LiveRecord, openLiveRecord } from "../agent/reconcile/live-view.ts";
+import { runStack } from "../agent/reconcile/loop.ts";
+import { openHookDesk } from "../agent/reconcile/webhooks.ts";
 import type { AgentConfig, Listen } from "../core/config/agent-config.ts";
 import { maskCredentials } from "../core/report/mask-credentials.ts";
 import { reportPaths } from "../core/report/report-paths.ts";

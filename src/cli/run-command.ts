@@ -1,8 +1,8 @@
-import { confirmPrune } from "../agent/confirm-prune.ts";
-import { previewStack } from "../agent/preview-stack.ts";
-import { readWatchedStatus } from "../agent/read-watched-status.ts";
-import type { Stack } from "../agent/stack.ts";
-import { syncStack } from "../agent/sync-stack.ts";
+import { confirmPrune } from "../agent/operations/controls.ts";
+import { previewStack } from "../agent/operations/preview.ts";
+import { readWatchedStatus } from "../agent/operations/status.ts";
+import { syncStack } from "../agent/operations/sync.ts";
+import type { Stack } from "../agent/reconcile/reconciler.ts";
 import { describeGraph } from "../core/graph/describe-graph.ts";
 import { renderGraph } from "../core/graph/render-graph.ts";
 import type { Problem } from "../core/problem.ts";

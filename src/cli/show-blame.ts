@@ -1,4 +1,4 @@
-import { type BlameAnswer, blameObject } from "../agent/blame-object.ts";
+import { type BlameAnswer, blameObject } from "../agent/operations/blame.ts";
 import { parseObjectId } from "../core/object/object-id.ts";
 import type { Problem } from "../core/problem.ts";
 import type { Command } from "./command.ts";

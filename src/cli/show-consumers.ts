@@ -1,4 +1,4 @@
-import { type ConsumersAnswer, findConsumers } from "../agent/find-consumers.ts";
+import { type ConsumersAnswer, findConsumers } from "../agent/operations/consumers.ts";
 import type { Command } from "./command.ts";
 import { EXIT_CODES } from "./exit-code.ts";
 import type { LoadedConfig } from "./load-config.ts";

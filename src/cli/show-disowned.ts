@@ -1,4 +1,4 @@
-import { disownSource } from "../agent/disown-source.ts";
+import { disownSource } from "../agent/operations/disown.ts";
 import type { Command } from "./command.ts";
 import { EXIT_CODES } from "./exit-code.ts";
 import type { LoadedConfig } from "./load-config.ts";

@@ -1,4 +1,4 @@
-import { findDifferences } from "../agent/find-differences.ts";
+import { findDifferences } from "../agent/operations/preview.ts";
 import type { StackDifferences } from "../core/report/difference.ts";
 import { isTipRefused } from "../core/wording/is-tip-refused.ts";
 import type { CommandOptions } from "./command.ts";

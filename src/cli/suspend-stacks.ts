@@ -1,4 +1,4 @@
-import { suspendStack } from "../agent/suspend-stack.ts";
+import { suspendStack } from "../agent/operations/controls.ts";
 import { parseDuration } from "../core/config/parse-duration.ts";
 import type { Command } from "./command.ts";
 import { EXIT_CODES } from "./exit-code.ts";

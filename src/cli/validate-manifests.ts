@@ -1,4 +1,4 @@
-import type { CheckedOut } from "../agent/check-out.ts";
+import type { CheckedOut } from "../agent/source/checkout.ts";
 import type { Problem } from "../core/problem.ts";
 import { findScaledInGit } from "../core/released/find-scaled-in-git.ts";
 import { describeLeftOut } from "../core/report/describe-left-out.ts";

@@ -1,4 +1,4 @@
-import { closeStack } from "../agent/open-stack.ts";
+import { closeStack } from "../agent/reconcile/reconciler.ts";
 import type { PreviewOf } from "./command.ts";
 import type { LoadedConfig } from "./load-config.ts";
 import type { OpenedStack, Outside } from "./outside.ts";

@@ -1,4 +1,4 @@
-import type { LiveView } from "../agent/live-view.ts";
+import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { Listen } from "../core/config/agent-config.ts";
 import { type Answer, textAnswer } from "./answer.ts";
 import { EventHub, type HubPace } from "./event-hub.ts";

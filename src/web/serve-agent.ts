@@ -1,4 +1,4 @@
-import type { LiveView } from "../agent/live-view.ts";
+import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { AgentConfig } from "../core/config/agent-config.ts";
 import { type Hooks, startHooksServer } from "./hooks-server.ts";
 import { startPageServer } from "./page-server.ts";

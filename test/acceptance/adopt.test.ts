@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findAdoptable } from "../../src/agent/find-adoptable.ts";
+import { findAdoptable } from "../../src/agent/operations/preview.ts";
 import { planAdoption } from "../../src/core/adopt/plan-adoption.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { blameObject } from "../../src/agent/blame-object.ts";
-import { findDifferences } from "../../src/agent/find-differences.ts";
+import { blameObject } from "../../src/agent/operations/blame.ts";
+import { findDifferences } from "../../src/agent/operations/preview.ts";
 import { textAt } from "../../src/core/object/json.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { writesSince } from "../support/follow-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { blameObject } from "../../src/agent/blame-object.ts";
+import { blameObject } from "../../src/agent/operations/blame.ts";
 import { PLAIN } from "../../src/cli/palette.ts";
 import { renderBlame } from "../../src/cli/render-blame.ts";
 import { renderJson } from "../../src/cli/render-json.ts";

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { settleReport } from "../../src/agent/deliver-report.ts";
-import { openHookDesk } from "../../src/agent/hook-desk.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
+import { openHookDesk } from "../../src/agent/reconcile/webhooks.ts";
 import { startHooksServer } from "../../src/web/hooks-server.ts";
 import { eventually } from "../support/eventually.ts";
 import { hostRepository } from "../support/hosted-repository.ts";

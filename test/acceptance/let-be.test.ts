@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findDifferences } from "../../src/agent/find-differences.ts";
+import { findDifferences } from "../../src/agent/operations/preview.ts";
 import { PLAIN } from "../../src/cli/palette.ts";
 import { renderDifferences } from "../../src/cli/render-differences.ts";
 import { renderJson } from "../../src/cli/render-json.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refreshTip, takeRevision } from "../../src/agent/refresh-source.ts";
+import { refreshTip, takeRevision } from "../../src/agent/source/tracker.ts";
 import { describeGraph } from "../../src/core/graph/describe-graph.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../src/core/object/json.ts";
 import { auditMark } from "../support/audit-log.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../src/agent/let-go.ts";
-import { ownersOf } from "../../src/agent/let-go-of-stack.ts";
+import { letGo } from "../../src/agent/operations/release/object.ts";
+import { ownersOf } from "../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../src/core/object/live-object.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";

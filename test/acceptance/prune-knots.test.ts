@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Stack } from "../../src/agent/stack.ts";
+import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";
 import { passes, passUntil } from "../support/follow-stack.ts";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { confirmPrune } from "../../src/agent/confirm-prune.ts";
-import type { Stack } from "../../src/agent/stack.ts";
+import { confirmPrune } from "../../src/agent/operations/controls.ts";
+import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { objectAt, textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
 import { auditMark, auditSince } from "../support/audit-log.ts";

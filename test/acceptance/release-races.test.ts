@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../src/agent/let-go.ts";
-import { letGoOfStack, ownersOf } from "../../src/agent/let-go-of-stack.ts";
+import { letGo } from "../../src/agent/operations/release/object.ts";
+import { letGoOfStack, ownersOf } from "../../src/agent/operations/release/stack.ts";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
 import { annotationOf, idOf, labelOf, uidOf } from "../../src/core/object/live-object.ts";
 import type { ReleasedObject } from "../../src/core/report/release-document.ts";

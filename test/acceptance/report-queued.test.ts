@@ -1,6 +1,6 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { settleReport } from "../../src/agent/deliver-report.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { passes } from "../support/follow-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { settleReport } from "../../src/agent/deliver-report.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { passes } from "../support/follow-stack.ts";
 import { git } from "../support/git-repository.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { settleReport } from "../../src/agent/deliver-report.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { passes } from "../support/follow-stack.ts";
 import { git } from "../support/git-repository.ts";

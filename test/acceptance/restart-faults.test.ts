@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { closeStack } from "../../src/agent/open-stack.ts";
+import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../src/core/cluster-error.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { contentDigest } from "../support/content-digest.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findConsumers } from "../../src/agent/find-consumers.ts";
+import { findConsumers } from "../../src/agent/operations/consumers.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { elasticObject } from "../support/elastic-objects.ts";

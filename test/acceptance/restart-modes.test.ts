@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { suspendStack } from "../../src/agent/suspend-stack.ts";
+import { suspendStack } from "../../src/agent/operations/controls.ts";
 import { PLAIN } from "../../src/cli/palette.ts";
 import { renderStatus } from "../../src/cli/render-status.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { letGo } from "../../src/agent/let-go.ts";
-import { ownersOf } from "../../src/agent/let-go-of-stack.ts";
+import { letGo } from "../../src/agent/operations/release/object.ts";
+import { ownersOf } from "../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { passes, passUntil } from "../support/follow-stack.ts";

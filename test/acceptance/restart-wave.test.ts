@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { disownSource } from "../../src/agent/disown-source.ts";
+import { disownSource } from "../../src/agent/operations/disown.ts";
 import { type Json, type JsonObject, listAt, valueAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
 import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readWatchedStatus } from "../../src/agent/read-watched-status.ts";
+import { readWatchedStatus } from "../../src/agent/operations/status.ts";
 import { PLAIN } from "../../src/cli/palette.ts";
 import { renderStatus } from "../../src/cli/render-status.ts";
 import { auditMark, auditSince } from "../support/audit-log.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { suspendStack } from "../../src/agent/suspend-stack.ts";
+import { suspendStack } from "../../src/agent/operations/controls.ts";
 import { textAt } from "../../src/core/object/json.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { suspendStack } from "../../src/agent/suspend-stack.ts";
+import { suspendStack } from "../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { conditionStatus } from "../../src/core/rollout/condition.ts";
 import { eventually } from "../support/eventually.ts";

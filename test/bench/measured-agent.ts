@@ -1,9 +1,9 @@
 import { cronSchedule } from "../../src/adapters/clock/cron-schedule.ts";
-import { refreshTip, takeRevision } from "../../src/agent/refresh-source.ts";
-import { runPass } from "../../src/agent/run-pass.ts";
-import { runStack } from "../../src/agent/run-stack.ts";
-import type { Stack } from "../../src/agent/stack.ts";
-import { syncStack } from "../../src/agent/sync-stack.ts";
+import { syncStack } from "../../src/agent/operations/sync.ts";
+import { runStack } from "../../src/agent/reconcile/loop.ts";
+import { runPass } from "../../src/agent/reconcile/pass.ts";
+import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
+import { refreshTip, takeRevision } from "../../src/agent/source/tracker.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { connectStack } from "../support/connect-stack.ts";

@@ -3,8 +3,8 @@ import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { abandonRenders } from "../../src/adapters/render/process/exit.ts";
-import { refreshTip } from "../../src/agent/refresh-source.ts";
-import { type PassOutcome, runPass } from "../../src/agent/run-pass.ts";
+import { type PassOutcome, runPass } from "../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../src/agent/source/tracker.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
 import {
   chart,

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { closeStack } from "../../src/agent/open-stack.ts";
+import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { previewStack } from "../../src/agent/preview-stack.ts";
-import { refreshTip } from "../../src/agent/refresh-source.ts";
-import { runPass } from "../../src/agent/run-pass.ts";
+import { previewStack } from "../../src/agent/operations/preview.ts";
+import { runPass } from "../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../src/agent/source/tracker.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
 import { short } from "../support/graph-builders.ts";

@@ -1,13 +1,17 @@
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { contentKeys } from "../../src/adapters/digest/create-content-keys.ts";
-import { makeSetup } from "../../src/agent/make-setup.ts";
-import { openStack } from "../../src/agent/open-stack.ts";
-import { openReportDesk } from "../../src/agent/report-desk.ts";
-import { type PassOutcome, runPass } from "../../src/agent/run-pass.ts";
-import type { Stack, StackPorts, StackSetup } from "../../src/agent/stack.ts";
-import { openView } from "../../src/agent/stack-view.ts";
-import { createWakeUp } from "../../src/agent/wake-up.ts";
+import { openView } from "../../src/agent/cache/watches.ts";
+import { openReportDesk } from "../../src/agent/publish/reports.ts";
+import { type PassOutcome, runPass } from "../../src/agent/reconcile/pass.ts";
+import {
+  openStack,
+  type Stack,
+  type StackPorts,
+  type StackSetup,
+} from "../../src/agent/reconcile/reconciler.ts";
+import { makeSetup } from "../../src/agent/runtime/setup.ts";
+import { createWakeUp } from "../../src/agent/runtime/trigger.ts";
 import { parseConfig } from "../../src/core/config/parse-config.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
 import { manifestAtKey } from "../../src/core/plan/look.ts";

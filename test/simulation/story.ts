@@ -1,4 +1,4 @@
-import { forgetParent } from "../../src/agent/holds-stack.ts";
+import { forgetParent } from "../../src/agent/leader/elector.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
 import { type Commit, drawRoles } from "./commit.ts";
 import { type Dice, takeDice } from "./dice.ts";

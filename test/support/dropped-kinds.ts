@@ -1,5 +1,5 @@
-import { refreshTip } from "../../src/agent/refresh-source.ts";
-import { runPass } from "../../src/agent/run-pass.ts";
+import { runPass } from "../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../src/agent/source/tracker.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
 import { yaml } from "./graph-builders.ts";
 

@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import { contentKeys } from "../../src/adapters/digest/create-content-keys.ts";
-import { makeSetup } from "../../src/agent/make-setup.ts";
-import { openStack } from "../../src/agent/open-stack.ts";
-import type { Stack } from "../../src/agent/stack.ts";
+import { openStack, type Stack } from "../../src/agent/reconcile/reconciler.ts";
+import { makeSetup } from "../../src/agent/runtime/setup.ts";
 import { parseConfig } from "../../src/core/config/parse-config.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
 import type { Renderer } from "../../src/ports/renderer.ts";

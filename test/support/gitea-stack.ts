@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { settleOffer } from "../../src/agent/deliver-offer.ts";
-import { settleReport } from "../../src/agent/deliver-report.ts";
-import { settleCommits } from "../../src/agent/tell-commits.ts";
+import { settleCommits } from "../../src/agent/publish/commit-statuses.ts";
+import { settleOffer } from "../../src/agent/publish/pull-requests.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
 import {
   isJsonList,
   isJsonObject,

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { onTestFinished } from "vitest";
-import { answerQuestions } from "../../src/agent/answer-questions.ts";
+import { answerQuestions } from "../../src/agent/planning/cluster-queries.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";

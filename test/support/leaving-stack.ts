@@ -1,4 +1,4 @@
-import type { LeavingStack } from "../../src/agent/leaving-stack.ts";
+import type { LeavingStack } from "../../src/agent/operations/release/state.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import type { TestStack } from "./test-stack.ts";
 

@@ -1,6 +1,6 @@
-import { offerDrift, settleOffer } from "../../src/agent/deliver-offer.ts";
-import { refreshTip } from "../../src/agent/refresh-source.ts";
-import { runPass } from "../../src/agent/run-pass.ts";
+import { offerDrift, settleOffer } from "../../src/agent/publish/pull-requests.ts";
+import { runPass } from "../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../src/agent/source/tracker.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
 import type { OfferedDrift } from "../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";

@@ -1,4 +1,4 @@
-import { settleReport } from "../../src/agent/deliver-report.ts";
+import { settleReport } from "../../src/agent/publish/reports.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
 import { checkSchema } from "./check-schema.ts";
 import { git } from "./git-repository.ts";

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { Stack } from "../../src/agent/stack.ts";
+import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { commitFiles, type Files, makeRepository } from "./git-repository.ts";
 import { openTestStack, type TestStack } from "./test-stack.ts";
 

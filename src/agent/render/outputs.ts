@@ -6,7 +6,7 @@ import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { SourceCache } from "../source-cache.ts";
+import type { SourceCache } from "./source-cache.ts";
 
 const JOBS_AT_ONCE = 32;
 

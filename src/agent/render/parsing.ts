@@ -2,8 +2,8 @@ import { markRendering } from "../../core/inputs/rendering.ts";
 import type { Variables } from "../../core/inputs/substitution.ts";
 import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import type { SourceCache } from "../source-cache.ts";
-import { parseFileAsync } from "../source-files.ts";
+import { parseFileAsync } from "./files.ts";
+import type { SourceCache } from "./source-cache.ts";
 
 /** Parses a renderer's output. The result is cached for as long as the output is. */
 export async function parseRendered(

@@ -1,4 +1,4 @@
-import { runStack } from "../../agent/run-stack.ts";
+import { runStack } from "../../agent/reconcile/loop.ts";
 import type { OpenedStack, Outside } from "../outside.ts";
 import type { StatusFeed } from "./status-feed.ts";
 

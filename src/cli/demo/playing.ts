@@ -1,4 +1,4 @@
-import type { Stack } from "../../agent/stack.ts";
+import type { Stack } from "../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../core/report/status-document.ts";
 import type { DemoStage } from "../../ports/demo-stage.ts";
 import type { DemoAgent } from "./demo-agent.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { previewStack } from "../../../src/agent/preview-stack.ts";
+import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import type { ExternalAnswer } from "../../../src/core/rollout/external-answer.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { checkOut } from "../../../src/agent/check-out.ts";
-import { openSourceCache } from "../../../src/agent/source-cache.ts";
+import { openSourceCache } from "../../../src/agent/render/source-cache.ts";
+import { checkOut } from "../../../src/agent/source/checkout.ts";
 import { FakeSource } from "../../support/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../support/plain-renderers.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { askForge, offerDrift, settleOffer } from "../../../src/agent/deliver-offer.ts";
-import { refreshTip } from "../../../src/agent/refresh-source.ts";
+import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
+import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import { readOffers } from "../../../src/core/offer/offer-text.ts";
 import { configMapText, openFakeStack } from "../../support/fake-stack.ts";

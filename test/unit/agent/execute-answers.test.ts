@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { executeAnswers } from "../../../src/agent/execute-answers.ts";
-import type { StepOutcome } from "../../../src/agent/execute-plan.ts";
+import { executeAnswers, type StepOutcome } from "../../../src/agent/apply/steps.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { annotationOf } from "../../../src/core/object/live-object.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { executePlan, type StepOutcome } from "../../../src/agent/execute-plan.ts";
-import { createWakeUp } from "../../../src/agent/wake-up.ts";
+import { executePlan, type StepOutcome } from "../../../src/agent/apply/steps.ts";
+import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { readAutoscalers, selectAutoscalers } from "../../../src/agent/follow-autoscalers.ts";
-import { followSelections } from "../../../src/agent/stack-view.ts";
+import { readAutoscalers, selectAutoscalers } from "../../../src/agent/cache/autoscalers.ts";
+import { followSelections } from "../../../src/agent/cache/watches.ts";
 import { kindKey } from "../../../src/core/object/object-id.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { manifest, yaml } from "../../support/graph-builders.ts";

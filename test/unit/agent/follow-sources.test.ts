@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readSources, selectSources } from "../../../src/agent/follow-sources.ts";
+import { readSources, selectSources } from "../../../src/agent/cache/references.ts";
 import { describeUnseenSources } from "../../../src/core/restart/describe-sources.ts";
 import { openFakeStack } from "../../support/fake-stack.ts";
 import { manifest } from "../../support/graph-builders.ts";

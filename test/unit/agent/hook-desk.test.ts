@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type HookDesk, openHookDesk } from "../../../src/agent/hook-desk.ts";
+import { type HookDesk, openHookDesk } from "../../../src/agent/reconcile/webhooks.ts";
 import { settle } from "../../support/fake-clock.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { runFakeStack } from "../../support/run-fake-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { refreshTip } from "../../../src/agent/refresh-source.ts";
-import { runPass } from "../../../src/agent/run-pass.ts";
+import { runPass } from "../../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { explainOrphan } from "../../../src/core/wording/explain-orphan.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../support/hook-manifests.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/deliver-offer.ts";
+import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { PLAIN } from "../../../src/cli/palette.ts";
 import { renderStatus } from "../../../src/cli/render-status.ts";
 import { statusDocumentSchema } from "../../../src/core/report/published-schemas.ts";

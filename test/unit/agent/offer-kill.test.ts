@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/deliver-offer.ts";
-import { seedStack } from "../../../src/agent/open-stack.ts";
+import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
+import { seedStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ForgeError } from "../../../src/core/forge-error.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

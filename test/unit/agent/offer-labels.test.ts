@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/deliver-offer.ts";
+import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { ForgeError } from "../../../src/core/forge-error.ts";
 import { NO_NOTES } from "../../../src/core/offer/offer.ts";
 import type { FakeStack } from "../../support/fake-stack.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/deliver-offer.ts";
+import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { OFFERS_MAX, type OfferedDrift } from "../../../src/core/offer/offer.ts";
 import type { FakeStack } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { askForge, offerDrift, settleOffer } from "../../../src/agent/deliver-offer.ts";
-import { forgetParent } from "../../../src/agent/holds-stack.ts";
-import { tellCommits } from "../../../src/agent/tell-commits.ts";
-import { writeParent } from "../../../src/agent/write-parent.ts";
+import { forgetParent } from "../../../src/agent/leader/elector.ts";
+import { tellCommits } from "../../../src/agent/publish/commit-statuses.ts";
+import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
+import { writeParent } from "../../../src/agent/state/store.ts";
 import { ForgeError } from "../../../src/core/forge-error.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack } from "../../support/fake-stack.ts";

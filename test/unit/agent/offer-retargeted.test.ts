@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/deliver-offer.ts";
+import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { explainPullRequest } from "../../../src/core/wording/explain-pull-request.ts";
 import { configMapText, type FakeStack } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";

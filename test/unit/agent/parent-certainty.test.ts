@@ -1,17 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { actOnPlan } from "../../../src/agent/act-on-plan.ts";
-import { confirmPrune } from "../../../src/agent/confirm-prune.ts";
-import { decidePass } from "../../../src/agent/decide-pass.ts";
-import { mayWrite } from "../../../src/agent/may-write.ts";
-import { refreshTip, takeRevision } from "../../../src/agent/refresh-source.ts";
-import { runPass } from "../../../src/agent/run-pass.ts";
-import { suspendStack } from "../../../src/agent/suspend-stack.ts";
+import { actOnPlan } from "../../../src/agent/apply/executor.ts";
+import { confirmPrune, suspendStack } from "../../../src/agent/operations/controls.ts";
+import { decidePass } from "../../../src/agent/planning/planner-state.ts";
+import { runPass } from "../../../src/agent/reconcile/pass.ts";
+import { refreshTip, takeRevision } from "../../../src/agent/source/tracker.ts";
 import {
   forgetEarlierParents,
+  mayWrite,
   noticeParent,
   readStackParent,
   writeParent,
-} from "../../../src/agent/write-parent.ts";
+} from "../../../src/agent/state/store.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

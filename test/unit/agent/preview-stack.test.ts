@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { previewStack } from "../../../src/agent/preview-stack.ts";
-import { refreshTip } from "../../../src/agent/refresh-source.ts";
-import { runPass } from "../../../src/agent/run-pass.ts";
+import { previewStack } from "../../../src/agent/operations/preview.ts";
+import { runPass } from "../../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { previewStack } from "../../../src/agent/preview-stack.ts";
-import type { Stack } from "../../../src/agent/stack.ts";
+import { previewStack } from "../../../src/agent/operations/preview.ts";
+import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { A, A_AND_C, A_ONLY, C_ONLY, deletes, holds } from "../../support/dropped-kinds.ts";

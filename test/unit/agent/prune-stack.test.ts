@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { confirmPrune } from "../../../src/agent/confirm-prune.ts";
+import { confirmPrune } from "../../../src/agent/operations/controls.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { deletes } from "../../support/dropped-kinds.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

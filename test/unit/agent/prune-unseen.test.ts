@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { findSiblings } from "../../../src/agent/find-siblings.ts";
-import type { Stack } from "../../../src/agent/stack.ts";
-import { emptyKinds } from "../../../src/agent/stack-view.ts";
+import { emptyKinds } from "../../../src/agent/cache/watches.ts";
+import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { findSiblings } from "../../../src/agent/siblings/siblings.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { Desired } from "../../../src/core/plan/look.ts";

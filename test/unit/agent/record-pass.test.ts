@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { refreshTip } from "../../../src/agent/refresh-source.ts";
-import { runPass } from "../../../src/agent/run-pass.ts";
+import { runPass } from "../../../src/agent/reconcile/pass.ts";
+import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { yaml } from "../../support/graph-builders.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { refreshTip, takeRevision, warnOfRewrite } from "../../../src/agent/refresh-source.ts";
-import { runPass } from "../../../src/agent/run-pass.ts";
-import { writeParent } from "../../../src/agent/write-parent.ts";
+import { runPass } from "../../../src/agent/reconcile/pass.ts";
+import { refreshTip, takeRevision, warnOfRewrite } from "../../../src/agent/source/tracker.ts";
+import { writeParent } from "../../../src/agent/state/store.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
+import { forgetParent } from "../../../src/agent/leader/elector.ts";
 import {
   flushReport,
   queueText,
   reportDrift,
   settleReport,
-} from "../../../src/agent/deliver-report.ts";
-import { forgetParent } from "../../../src/agent/holds-stack.ts";
-import { seedStack } from "../../../src/agent/open-stack.ts";
-import { recordEnd } from "../../../src/agent/record-pass.ts";
-import type { Stack } from "../../../src/agent/stack.ts";
+} from "../../../src/agent/publish/reports.ts";
+import { type Stack, seedStack } from "../../../src/agent/reconcile/reconciler.ts";
+import { recordEnd } from "../../../src/agent/reconcile/recorder.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { drifts, stored } from "../../support/report-world.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createWakeUp } from "../../../src/agent/wake-up.ts";
+import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
 import { settle } from "../../support/fake-clock.ts";

@@ -4,7 +4,7 @@ import {
   openView,
   rememberWritten,
   selectionKey,
-} from "../../../src/agent/stack-view.ts";
+} from "../../../src/agent/cache/watches.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
 import type { Sighting } from "../../../src/core/object/sighting.ts";

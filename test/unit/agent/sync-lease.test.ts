@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { syncStack } from "../../../src/agent/sync-stack.ts";
+import { syncStack } from "../../../src/agent/operations/sync.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../support/fake-lease.ts";
 import { configMapText, openFakeStack } from "../../support/fake-stack.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createWakeUp } from "../../../src/agent/wake-up.ts";
+import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { settle } from "../../support/fake-clock.ts";
 
 /** Whether the wait has ended once everything that can go on has gone on. */

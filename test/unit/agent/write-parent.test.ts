@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { extendParent, readStackParent, writeParent } from "../../../src/agent/write-parent.ts";
+import { extendParent, readStackParent, writeParent } from "../../../src/agent/state/store.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { readParent, type StackParent } from "../../../src/core/inventory/stack-parent.ts";
 import type { FakeCluster } from "../../support/fake-cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Stack } from "../../../src/agent/stack.ts";
+import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
 import { describeUnseen } from "../../../src/cli/describe-unseen.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import { openFakeStack } from "../../support/fake-stack.ts";

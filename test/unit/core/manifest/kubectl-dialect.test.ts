@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFileAsync } from "../../../../src/agent/source-files.ts";
+import { parseFileAsync } from "../../../../src/agent/render/files.ts";
 import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
 import { decodeManifest } from "../../../../src/core/manifest/text-encoding.ts";
 

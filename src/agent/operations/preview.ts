@@ -1,0 +1,67 @@
+import { isSaidByGit } from "../../core/adopt/is-said-by-git.ts";
+import type { Drift } from "../../core/drift/drift.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import type { StackDifferences } from "../../core/report/difference.ts";
+import type { StackStatus } from "../../core/report/status-document.ts";
+import { describeDifferences } from "../../core/wording/describe-differences.ts";
+import { runPass } from "../reconcile/pass.ts";
+import { readStoredStatus, type Stack } from "../reconcile/reconciler.ts";
+import { refreshTip } from "../source/tracker.ts";
+
+/**
+ * What the next pass would do: the same look and the same decision, without the acts. Dry runs are asked, nothing is
+ * written, neither to the cluster nor to the repository. When nothing could be looked at, no object is in it: what an
+ * earlier run left is no plan. Nor is what is in force one of a ref that the repository does not have, or does not tell.
+ */
+export async function previewStack(
+  stack: Stack,
+  { isOfRef = false }: { readonly isOfRef?: boolean } = {},
+): Promise<StackStatus> {
+  await refreshTip(stack);
+  const { status } = await runPass(stack, { isPreview: true });
+  const isKnown = !isOfRef || !stack.refusals.has("source");
+  const isPlan = stack.desired !== undefined && !stack.refusals.has("cluster") && isKnown;
+  return isPlan
+    ? status
+    : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
+}
+
+/**
+ * How the cluster differs from Git now, and what an agent took back before. Writes nothing.
+ *
+ * @throws {ClusterError} when the parent cannot be read.
+ */
+export async function findDifferences(stack: Stack): Promise<StackDifferences> {
+  const earlier = await readStoredStatus(stack);
+  return describeDifferences(await previewStack(stack), earlier);
+}
+
+/** What an adopt edit of a stack may be made of. Values of the drifts are the real ones: not to be shown. */
+export interface Adoptable {
+  readonly status: StackStatus;
+  /** Of the revision in force. */
+  readonly manifests: readonly Manifest[];
+  /** What differs now, is neither ignored nor allowed, and is not said by Git by now. */
+  readonly drifts: readonly Drift[];
+}
+
+/** Classes in which Git and the cluster say the same. */
+const EQUAL: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
+
+/** Looks at a stack for differences that Git could take over. Writes nothing. @throws {ClusterError} */
+export async function findAdoptable(stack: Stack): Promise<Adoptable> {
+  await refreshTip(stack);
+  const { status, drifts } = await runPass(stack, { isPreview: true });
+  const manifests = stack.desired?.manifests ?? [];
+  const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
+  function isSaid(drift: Drift): boolean {
+    const manifest = byKey.get(objectKey(drift.id));
+    return manifest !== undefined && isSaidByGit(drift, manifest);
+  }
+  const open = drifts.filter(
+    ({ drift, action }) => action !== "ignored" && !EQUAL.has(drift.class) && !isSaid(drift),
+  );
+  const isKnown = !stack.refusals.has("cluster");
+  return { status, manifests, drifts: isKnown ? open.map(({ drift }) => drift) : [] };
+}

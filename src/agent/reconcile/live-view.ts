@@ -1,0 +1,150 @@
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { describeGraph } from "../../core/graph/describe-graph.ts";
+import type { Graph } from "../../core/graph/edge.ts";
+import { emptyStatus } from "../../core/plan/empty-status.ts";
+import { maskCredentials } from "../../core/report/mask-credentials.ts";
+import type {
+  PageDocument,
+  PageStack,
+  PassRecord,
+  PassStepRecord,
+} from "../../core/report/page-document.ts";
+import type { PassStep } from "../apply/executor.ts";
+import type { PassOutcome } from "./pass.ts";
+import type { Stack } from "./reconciler.ts";
+
+/** What a running agent shows: the stacks as their last passes left them. In memory only. */
+export interface LiveView {
+  read(): PageDocument;
+  /** Calls back after each pass. @returns the stop function. */
+  watch(onChange: () => void): () => void;
+}
+
+/** The live view, and the way by which passes get into it. */
+export interface LiveRecord {
+  readonly view: LiveView;
+  /** Takes what a pass of the stack did. */
+  take(stack: Stack, outcome: PassOutcome): void;
+}
+
+export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig[]): LiveRecord {
+  const shown = new Map(stacks.map((each) => [each.name, firstView(each)] as const));
+  const listeners = new Set<() => void>();
+  return {
+    view: {
+      read: () => ({ cluster: config.cluster.name, stacks: [...shown.values()] }),
+      watch(onChange) {
+        listeners.add(onChange);
+        return () => {
+          listeners.delete(onChange);
+        };
+      },
+    },
+    take(stack, outcome) {
+      const { name } = stack.setup.config;
+      const before = shown.get(name) ?? firstView(stack.setup.config);
+      shown.set(name, {
+        ...before,
+        status: outcome.status,
+        lookedAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
+        edges: edgesOf(stack.desired?.graph),
+        passes: recordHistory(before.passes, outcome),
+      });
+      for (const onChange of listeners) onChange();
+    },
+  };
+}
+
+function firstView({ name, mode, source }: StackConfig): PageStack {
+  return {
+    status: emptyStatus(name),
+    mode,
+    source: {
+      url: maskCredentials(source.url),
+      branch: source.branch,
+      tag: source.tag,
+      semver: source.semver,
+      commit: source.commit,
+      path: source.path,
+    },
+    lookedAt: "",
+    edges: [],
+    passes: [],
+  };
+}
+
+/** A graph lives as long as its commit is in force: it is described once. */
+const described = new WeakMap<Graph, PageStack["edges"]>();
+
+function edgesOf(graph: Graph | undefined): PageStack["edges"] {
+  if (graph === undefined) return [];
+  const known = described.get(graph);
+  if (known !== undefined) return known;
+  const { edges } = describeGraph(graph);
+  described.set(graph, edges);
+  return edges;
+}
+
+/** Records that are kept for each stack. */
+const RECORDS_MAX = 50;
+/** Steps of one pass that are named. */
+const STEPS_MAX = 50;
+
+/**
+ * The history with one pass more, the youngest first. A pass that wrote nothing and found the stack as it was only
+ * counts on the record before it: else an hour of silence would push out what happened.
+ */
+export function recordHistory(
+  history: readonly PassRecord[],
+  outcome: PassOutcome,
+): readonly PassRecord[] {
+  const record = recordOf(outcome);
+  const [last, ...earlier] = history;
+  if (last !== undefined && outcome.steps.length === 0 && isSame(last, record)) {
+    return [{ ...last, quietPasses: last.quietPasses + 1 }, ...earlier];
+  }
+  return [record, ...history].slice(0, RECORDS_MAX);
+}
+
+function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): PassRecord {
+  const written = steps.filter(({ kind }) => kind === "written");
+  const reverted = written.filter(({ why }) => why === "revert").length;
+  const answered = written.filter(({ why }) => why === "answer").length;
+  return {
+    at: new Date(startedAtMs).toISOString(),
+    durationMs,
+    revision: status.revision,
+    inSync: status.inSync,
+    steps: steps.slice(0, STEPS_MAX).map(recordStep),
+    counts: {
+      applied: written.length - reverted - answered,
+      reverted,
+      refused: steps.filter(({ kind }) => kind === "refused").length,
+      held: status.objects.filter(({ blockers }) => blockers.length > 0).length,
+    },
+    quietPasses: 0,
+  };
+}
+
+function recordStep({ id, why, kind }: PassStep): PassStepRecord {
+  if (kind === "refused") return { id, done: "refused" };
+  if (kind === "conflict") return { id, done: "conflicted" };
+  return { id, done: DONE[why] };
+}
+
+const DONE = {
+  create: "created",
+  change: "changed",
+  revert: "reverted",
+  prune: "deleted",
+  recreate: "deleted",
+  answer: "answered",
+  release: "released",
+  restart: "restarted",
+  record: "noted",
+} as const;
+
+/** Nothing that the history tells is other than before. */
+function isSame(a: PassRecord, b: PassRecord): boolean {
+  return a.revision === b.revision && a.inSync === b.inSync && a.counts.held === b.counts.held;
+}

@@ -1,0 +1,30 @@
+import { LRUCache } from "lru-cache";
+import type { Variables } from "../../core/inputs/substitution.ts";
+import type { LeftOut } from "../../core/manifest/manifest.ts";
+import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
+import type { RenderedFile } from "../../core/render/rendered-file.ts";
+import { Backoff } from "./backoff.ts";
+import { RenderCache } from "./cache.ts";
+
+const FILES_MAX = 60_000;
+
+/** What was parsed before: a new commit costs only the blobs that it changed. */
+export interface SourceCache {
+  readonly renders: RenderCache;
+  readonly parsed: WeakMap<
+    RenderedFile,
+    { readonly variables: Variables | undefined; readonly result: ParsedFile }
+  >;
+  readonly backoff: Backoff;
+  /** What files that no renderer reads were found to be, by path and blob id. */
+  readonly unread: LRUCache<string, readonly LeftOut[]>;
+}
+
+export function openSourceCache(): SourceCache {
+  return {
+    renders: new RenderCache(),
+    parsed: new WeakMap(),
+    backoff: new Backoff(),
+    unread: new LRUCache({ max: FILES_MAX }),
+  };
+}

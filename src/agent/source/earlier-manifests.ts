@@ -1,0 +1,69 @@
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { SourceError } from "../../core/source-error.ts";
+import { explainLostCommit } from "../../core/wording/explain-lost-commit.ts";
+import { shortCommit } from "../../core/wording/short-commit.ts";
+import type { Stack } from "../reconcile/reconciler.ts";
+import { checkOut } from "./checkout.ts";
+import type { InputOptions } from "./inputs.ts";
+import { checkOutOptions } from "./tracker.ts";
+
+/**
+ * The manifests that were applied at a commit, which is `lost` if Git no longer has it and `unreachable` while Git does not answer.
+ * The commit is rendered with the current inputs, then with earlier ones, until each object has the wanted digest.
+ *
+ * @param commit From an annotation, which anyone may have edited.
+ * @param wanted By object; `undefined` accepts any digest.
+ */
+export async function readEarlier(
+  stack: Stack,
+  commit: string,
+  wanted: ReadonlyMap<ObjectKey, string | undefined>,
+): Promise<ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable"> {
+  if (!/^[0-9a-f]{40}$/.test(commit)) return "lost";
+  const found = new Map<ObjectKey, Manifest>();
+  async function search(inputs: InputOptions): Promise<void> {
+    const parsed = await checkOut(commit, checkOutOptions(stack, inputs));
+    for (const manifest of parsed.ok ? parsed.value.desired.manifests : []) {
+      const key = objectKey(manifest.id);
+      if (
+        wanted.has(key) &&
+        !found.has(key) &&
+        (wanted.get(key) ?? manifest.digest) === manifest.digest
+      ) {
+        found.set(key, manifest);
+      }
+    }
+  }
+  let isInGit = false;
+  try {
+    await stack.setup.ports.source.readTree(commit);
+    isInGit = true;
+    await search(stack.inputs.current);
+    const hasHistory =
+      stack.setup.config.substitute !== undefined ||
+      [...wanted.values()].some((digest) => digest !== undefined);
+    if (!hasHistory || found.size === wanted.size) return found;
+    for (const inputs of await stack.inputs.earlier()) {
+      await search(inputs);
+      if (found.size === wanted.size) break;
+    }
+    return found;
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error;
+    // A registry that only the earlier commit uses may be gone for good, and must not block the move away from it.
+    const answer = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
+    const cause = isInGit
+      ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
+      : explainLostCommit(commit, answer);
+    const message =
+      error.code === "unverified-commit"
+        ? `ignoring the revision annotation of live objects: ${error.message}`
+        : cause;
+    stack.setup.ports.log.warn(message, {
+      stack: stack.setup.config.name,
+      code: error.code,
+    });
+    return answer;
+  }
+}

@@ -1,0 +1,173 @@
+import { z } from "zod";
+import { ClusterError } from "../../core/cluster-error.ts";
+import type { Digest } from "../../core/digest.ts";
+import type { Variables } from "../../core/inputs/substitution.ts";
+import { type JsonObject, textAt } from "../../core/object/json.ts";
+import { labelOf } from "../../core/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
+import { takeFitting } from "../../core/object/take-fitting.ts";
+import { guardBody } from "../../core/plan/guard-body.ts";
+import type { Capabilities } from "../../core/render/rendered-file.ts";
+import type { HelmSettings } from "../../core/render/settings.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
+import { createAgentNamespace } from "../state/store.ts";
+
+/** Everything besides the commit that a render depends on. */
+export interface Inputs {
+  readonly helm: HelmSettings;
+  readonly variables?: Variables | undefined;
+  readonly capabilities?: Capabilities | undefined;
+}
+
+const ENTRIES_MAX = 10;
+
+/** A Secret holds 1 MiB. */
+const BYTES_MAX = 900_000;
+
+const LABEL = "lockstep.dev/inputs-of";
+const HISTORY_KEY = "inputs.json";
+
+const storedHistory = z.array(
+  z.object({
+    helm: z.object({
+      releaseName: z.string(),
+      valuesFiles: z.array(z.string()),
+      values: z.record(z.string(), z.json()),
+    }),
+    variables: z
+      .object({ values: z.record(z.string(), z.string()), secretNames: z.array(z.string()) })
+      .optional(),
+    capabilities: z
+      .object({ kubeVersion: z.string(), apiVersions: z.array(z.string()) })
+      .optional(),
+  }),
+);
+
+/** The Secret beside a stack's state ConfigMap. */
+export function inputsSecretId(state: ObjectId): ObjectId {
+  return { ...state, kind: "Secret", name: `${state.name}-inputs` };
+}
+
+export function isInputsSecret(secret: JsonObject): boolean {
+  return labelOf(secret, LABEL) !== undefined;
+}
+
+export interface HistorySetup {
+  readonly config: { readonly name: string };
+  readonly parent: ObjectId;
+  readonly earlierParents: readonly ObjectId[];
+  readonly ports: { readonly cluster: ClusterPort; readonly contentKeys: ContentKeysPort };
+}
+
+/** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
+export class InputHistory {
+  readonly #setup: HistorySetup;
+  #entries: readonly Inputs[] = [];
+  /** In base64. A new key is stored before the first write. */
+  #key: string | undefined;
+  #secret: JsonObject | undefined;
+  #unusable: ClusterError | undefined;
+
+  constructor(setup: HistorySetup) {
+    this.#setup = setup;
+  }
+
+  /** Without access to the Secret, only what this process applied. */
+  async read(): Promise<readonly Inputs[]> {
+    const { parent, earlierParents, ports } = this.#setup;
+    const id = inputsSecretId(parent);
+    const own = await ports.cluster.read({ id, apiVersion: "v1" });
+    this.#secret = own.kind === "present" ? own.object : undefined;
+    this.#unusable = undefined;
+    if (own.kind === "unreadable") {
+      this.#unusable = new ClusterError(
+        "forbidden",
+        `${own.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
+      );
+    } else if (this.#secret === undefined) {
+      const refs = earlierParents.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
+      for (const earlier of (await ports.cluster.readMany(refs)).values()) {
+        if (earlier.kind === "present" && isInputsSecret(earlier.object)) {
+          this.#load(earlier.object);
+        }
+      }
+    } else if (isInputsSecret(this.#secret)) this.#load(this.#secret);
+    else {
+      this.#unusable = new ClusterError(
+        "not-ours",
+        `${objectKey(id)} was not created by Lockstep; rename it or the stack`,
+      );
+    }
+    return this.#entries;
+  }
+
+  /** A digest under the stack's key. */
+  async keyedDigest(): Promise<Digest> {
+    await this.read();
+    if (this.#unusable !== undefined) throw this.#unusable;
+    const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#takeKey() } });
+    if (keys === undefined) {
+      const name = objectKey(inputsSecretId(this.#setup.parent));
+      throw new ClusterError(
+        "invalid",
+        `${name}: the key k1 is shorter than 16 bytes; delete the Secret and restart the agent`,
+      );
+    }
+    return (text) => keys.digest({ data: { text } });
+  }
+
+  /** Makes these inputs the newest entry, unless they already are. Follows a `read`, whose version guards the write. */
+  async add(inputs: Inputs): Promise<void> {
+    const text = JSON.stringify(storedHistory.element.parse(inputs));
+    const older = this.#entries.filter((each) => JSON.stringify(each) !== text);
+    this.#entries = storedHistory.parse([inputs, ...older].slice(0, ENTRIES_MAX));
+    if (this.#unusable !== undefined) throw this.#unusable;
+    const history = Buffer.from(JSON.stringify(takeFitting(this.#entries, BYTES_MAX))).toString(
+      "base64",
+    );
+    const data = { k1: this.#takeKey(), [HISTORY_KEY]: history };
+    if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {
+      await this.#write(data);
+    }
+  }
+
+  async #write(data: JsonObject): Promise<void> {
+    const {
+      config,
+      parent,
+      ports: { cluster },
+    } = this.#setup;
+    const ref = { id: inputsSecretId(parent), apiVersion: "v1" };
+    const metadata = {
+      name: ref.id.name,
+      namespace: ref.id.namespace,
+      labels: { [LABEL]: config.name },
+    };
+    const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
+    try {
+      if (this.#secret === undefined) await cluster.create({ ref, body });
+      else await cluster.apply({ ref, body: guardBody(body, this.#secret), isDryRun: false });
+    } catch (error) {
+      if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
+      await createAgentNamespace(cluster, ref.id.namespace);
+      await cluster.create({ ref, body });
+    }
+  }
+
+  #takeKey(): string {
+    this.#key ??= textAt(this.#setup.ports.contentKeys.make(), "k1") ?? "";
+    return this.#key;
+  }
+
+  #load(secret: JsonObject): void {
+    this.#key = textAt(secret, "data", "k1") ?? this.#key;
+    const text = Buffer.from(textAt(secret, "data", HISTORY_KEY) ?? "", "base64").toString();
+    try {
+      this.#entries = storedHistory.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
+    } catch {
+      // A damaged history counts as lost: affected objects become pending changes.
+      this.#entries = [];
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { VARIABLE_NAME } from "../../core/inputs/expansion.ts";
+import type { Variables } from "../../core/inputs/substitution.ts";
+import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
+import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
+import type { Parsed, Problem } from "../../core/problem.ts";
+import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
+import { namedSelection } from "../runtime/selections.ts";
+
+type Settings = Pick<StackConfig, "namespace" | "substitute">;
+
+/** The variables that are known without a cluster. */
+export function configuredVariables({ substitute }: Settings): Variables | undefined {
+  if (substitute === undefined) return undefined;
+  return {
+    values: withoutLineBreaks(substitute.vars),
+    secretNames: [],
+    isIncomplete: substitute.from.length > 0,
+  };
+}
+
+/** Reads the variables of a stack, and reads them again only after a watch showed a change. */
+export class VariableSources {
+  readonly #config: Settings;
+  readonly #cluster: ClusterPort;
+  readonly #onChange: (() => void) | undefined;
+  readonly #sources: readonly (ObjectRef & { readonly isOptional: boolean })[];
+  #watches: readonly Following[] | undefined;
+  #known: { readonly versions: string; readonly variables: Parsed<Variables> } | undefined;
+
+  /** Without `onChange` nothing is watched, and every call reads. */
+  constructor(config: Settings, cluster: ClusterPort, onChange?: () => void) {
+    this.#config = config;
+    this.#cluster = cluster;
+    this.#onChange = onChange;
+    this.#sources = (config.substitute?.from ?? []).map(({ kind, name, namespace, optional }) => ({
+      id: { group: "", kind, name, namespace: namespace ?? config.namespace },
+      apiVersion: "v1",
+      isOptional: optional,
+    }));
+  }
+
+  /** `undefined` when substitution is off. @throws {ClusterError} */
+  async read(): Promise<Parsed<Variables | undefined>> {
+    if (this.#config.substitute === undefined) return { ok: true, value: undefined };
+    const onChange = this.#onChange;
+    if (onChange === undefined) return this.#readNow();
+    this.#watches ??= this.#sources.map((ref) =>
+      this.#cluster.follow(namedSelection(ref), onChange),
+    );
+    const states = this.#watches.map((watch) => watch.state());
+    const versions = states.map(({ version }) => version).join();
+    const isWatched = states.every(({ kind }) => kind === "synced");
+    if (!isWatched || this.#known?.versions !== versions || !this.#known.variables.ok) {
+      this.#known = { versions, variables: await this.#readNow() };
+    }
+    return this.#known.variables;
+  }
+
+  close(): void {
+    for (const watch of this.#watches ?? []) watch.stop();
+  }
+
+  async #readNow(): Promise<Parsed<Variables>> {
+    const found = new Map<string, { readonly value: string; readonly isSecret: boolean }>();
+    const problems: Problem[] = [];
+    for (const source of this.#sources) {
+      const sighting = await this.#cluster.read(source);
+      const where = objectKey(source.id);
+      if (sighting.kind === "present") {
+        const isSecret = source.id.kind === "Secret";
+        for (const [name, value] of dataOf(sighting.object, isSecret)) {
+          found.set(name, { value, isSecret });
+        }
+      } else if (sighting.kind === "unreadable") {
+        const what = `this source of variables cannot be read: ${sighting.reason}`;
+        problems.push({ where, what, expected: "permission to get, list and watch it" });
+      } else if (!source.isOptional) {
+        const expected = "the object in the cluster, or optional: true in substitute.from";
+        problems.push({ where, what: "this source of variables does not exist", expected });
+      }
+    }
+    if (problems.length > 0) return { ok: false, problems };
+    for (const [name, value] of Object.entries(this.#config.substitute?.vars ?? {})) {
+      found.set(name, { value, isSecret: false });
+    }
+    const values = Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
+    const secretNames = [...found].flatMap(([name, { isSecret }]) => (isSecret ? [name] : []));
+    return { ok: true, value: { values: withoutLineBreaks(values), secretNames } };
+  }
+}
+
+function dataOf(object: JsonObject, isSecret: boolean): readonly (readonly [string, string])[] {
+  return Object.keys(objectAt(object, "data") ?? {})
+    .filter((name) => VARIABLE_NAME.test(name))
+    .map((name) => [
+      name,
+      Buffer.from(textAt(object, "data", name) ?? "", isSecret ? "base64" : "utf8").toString(),
+    ]);
+}
+
+/** Flux removes them too, so a value that was read from a file has no trailing newline. */
+function withoutLineBreaks(values: Variables["values"]): Variables["values"] {
+  return Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, value.replaceAll("\n", "")]),
+  );
+}
