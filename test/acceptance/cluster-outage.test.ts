@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { connectKubernetes } from "../../src/adapters/kubernetes/connect-kubernetes.ts";
+import { connectKubernetes } from "../../src/adapters/kubernetes/connection.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import { type ControlPlane, startControlPlane } from "../real/start-control-plane.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";

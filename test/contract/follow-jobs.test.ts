@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { FollowedSelection } from "../../src/adapters/kubernetes/follow-selection.ts";
+import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { FollowedSelection } from "../../src/adapters/kubernetes/follow-selection.ts";
+import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
 import { CONFIG_MAPS, namesIn } from "../support/config-maps.ts";

@@ -6,7 +6,7 @@ import { openOffers } from "../../src/adapters/forge/open-offers.ts";
 import { chooseCommitter } from "../../src/adapters/git/choose-committer.ts";
 import { openLedger } from "../../src/adapters/git/open-ledger.ts";
 import { openSource } from "../../src/adapters/git/open-source.ts";
-import { connectKubernetes } from "../../src/adapters/kubernetes/connect-kubernetes.ts";
+import { connectKubernetes } from "../../src/adapters/kubernetes/connection.ts";
 import { openRenderers } from "../../src/adapters/render/renderers.ts";
 import { openStack, type Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../src/agent/runtime/setup.ts";

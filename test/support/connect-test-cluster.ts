@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import { connectKubernetes } from "../../src/adapters/kubernetes/connect-kubernetes.ts";
+import { connectKubernetes } from "../../src/adapters/kubernetes/connection.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../src/ports/lease-port.ts";

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { translateRefusal } from "../../src/adapters/kubernetes/translate-refusal.ts";
+import { translateRefusal } from "../../src/adapters/kubernetes/http/api-errors.ts";
 import type { ClusterError } from "../../src/core/cluster-error.ts";
 import { isJsonObject, type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
 

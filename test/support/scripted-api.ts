@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { onTestFinished } from "vitest";
-import { CredentialCache } from "../../src/adapters/kubernetes/credential-cache.ts";
-import { HttpClient } from "../../src/adapters/kubernetes/http-client.ts";
+import { CredentialCache } from "../../src/adapters/kubernetes/credentials/cache.ts";
+import { HttpClient } from "../../src/adapters/kubernetes/http/client.ts";
 
 /** A plain HTTP server that answers as a test says, for what a real API server will not do on demand. */
 export interface ScriptedApi {

@@ -1,6 +1,6 @@
 import type { DemoStage } from "../../ports/demo-stage.ts";
 import { makeTemporaryFolder } from "../files/temporary-folder.ts";
-import { patchAs } from "../kubernetes/patch-as.ts";
+import { patchAs } from "../kubernetes/foreign-patch.ts";
 import { commitEdit } from "./commit-edit.ts";
 import { EXAMPLE_MANIFESTS } from "./example-manifests.ts";
 import { seedRepository } from "./seed-repository.ts";

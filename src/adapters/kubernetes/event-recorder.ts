@@ -3,8 +3,8 @@ import { LRUCache } from "lru-cache";
 import { type JsonObject, numberAt } from "../../core/object/json.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
-import type { ApiAnswer, HttpClient } from "./http-client.ts";
-import { translateRefusal } from "./translate-refusal.ts";
+import { translateRefusal } from "./http/api-errors.ts";
+import type { ApiAnswer, HttpClient } from "./http/client.ts";
 
 /** The same thing within this time is one event whose count grows. */
 const SERIES_MS = 10 * 60_000;

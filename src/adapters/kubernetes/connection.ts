@@ -1,0 +1,55 @@
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import { KubernetesCluster } from "./cluster.ts";
+import { CredentialCache } from "./credentials/cache.ts";
+import type { ClusterPins } from "./credentials/cluster-pins.ts";
+import { type CredentialSource, loadCredentials } from "./credentials/credentials.ts";
+import { HttpClient } from "./http/client.ts";
+import { KubernetesLease } from "./lease.ts";
+
+export interface ConnectOptions {
+  readonly credentials: CredentialSource;
+  /** Outlives the connection, so that a configuration reload stays on the same cluster. */
+  readonly pins?: ClusterPins | undefined;
+  /** Field manager (`agent.name`). */
+  readonly manager: string;
+  /** The agent's own namespace, where its Leases are. */
+  readonly namespace: string;
+  /** Who holds Leases: unique among replicas and restarts. */
+  readonly holder: string;
+  /** `lockstep/<version>`. */
+  readonly userAgent: string;
+  readonly concurrency: number;
+  readonly log: LogPort;
+  readonly clock: ClockPort;
+}
+
+/**
+ * Opens one cluster: the port for objects and the one for Leases, over the same connections. Sends nothing yet; closing
+ * the cluster closes both.
+ */
+export function connectKubernetes(options: ConnectOptions): {
+  readonly cluster: ClusterPort;
+  readonly lease: LeasePort;
+  /** URL of the API server. @throws {ClusterError} */
+  readonly findServer: () => Promise<string>;
+} {
+  const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
+  let isNamed = false;
+  const credentials = new CredentialCache(async () => {
+    const loaded = await (options.pins?.load(options.credentials) ??
+      loadCredentials(options.credentials));
+    // A kubeconfig may lead to another cluster than a person thinks.
+    if (!isNamed) log.info(`using the API server at ${loaded.server}`);
+    isNamed = true;
+    return loaded;
+  });
+  const client = new HttpClient({ credentials, userAgent, concurrency });
+  return {
+    cluster: new KubernetesCluster({ client, manager, concurrency, log }),
+    lease: new KubernetesLease({ client, manager, namespace, holder, clock }),
+    findServer: async () => (await credentials.get()).server,
+  };
+}

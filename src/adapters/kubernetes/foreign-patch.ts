@@ -1,0 +1,26 @@
+import type { ForeignPatch } from "../../ports/demo-stage.ts";
+import { CredentialCache } from "./credentials/cache.ts";
+import { loadCredentials } from "./credentials/credentials.ts";
+import { translateRefusal } from "./http/api-errors.ts";
+import { HttpClient } from "./http/client.ts";
+import { resourcePath } from "./resources/paths.ts";
+
+/** Sends the patch over a connection of its own. @throws {ClusterError} when the server refuses it. */
+export async function patchAs({ kubeconfig, manager, target, patch }: ForeignPatch): Promise<void> {
+  const credentials = new CredentialCache(async () =>
+    loadCredentials({ kind: "kubeconfig", files: [kubeconfig], context: undefined }),
+  );
+  const client = new HttpClient({ credentials, userAgent: manager, concurrency: 1 });
+  const path = resourcePath({ ...target, isNamespaced: true }, target);
+  try {
+    const answer = await client.send({
+      method: "PATCH",
+      path: `${path}?fieldManager=${encodeURIComponent(manager)}`,
+      body: patch,
+      contentType: "application/strategic-merge-patch+json",
+    });
+    if (answer.status >= 400) throw translateRefusal(answer, { what: path, isSecret: false });
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,54 @@
+import { groupOf, type ObjectRef, versionOf } from "../../../core/object/object-id.ts";
+import type { Selection } from "../../../ports/cluster-port.ts";
+import type { WantedKind } from "../discovery/discovery.ts";
+import type { DiscoveredKind } from "../discovery/documents.ts";
+
+/** The URL path of a kind's objects, of one of them, or of a subresource of one. */
+export function resourcePath(
+  kind: Pick<DiscoveredKind, "group" | "version" | "plural" | "isNamespaced">,
+  at: { readonly namespace: string; readonly name?: string; readonly subresource?: string },
+): string {
+  const base = kind.group === "" ? "/api" : `/apis/${kind.group}`;
+  const parts = [
+    `${base}/${kind.version}`,
+    ...(kind.isNamespaced && at.namespace !== "" ? ["namespaces", escape(at.namespace)] : []),
+    kind.plural,
+    ...(at.name === undefined || at.name === "" ? [] : [escape(at.name)]),
+    ...(at.subresource === undefined ? [] : [at.subresource]),
+  ];
+  return parts.join("/");
+}
+
+/** Names come from Git: one of `../../x` must stay one segment, and RBAC names hold colons. */
+function escape(segment: string): string {
+  const escaped = encodeURIComponent(segment);
+  return escaped === "." || escaped === ".." ? escaped.replaceAll(".", "%2E") : escaped;
+}
+
+/** The kind of an object, at the version at which it is read and written. */
+export function wantedOf({ id, apiVersion }: ObjectRef): WantedKind {
+  return { group: id.group, kind: id.kind, version: versionOf(apiVersion) };
+}
+
+/** The kind of a list. */
+export function wantedOfSelection({ apiVersion, kind }: Selection): WantedKind {
+  return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
+}
+
+/** The object's place on the server. */
+export function pathOf(kind: DiscoveredKind, { id }: ObjectRef): string {
+  return resourcePath(kind, { namespace: id.namespace, name: id.name });
+}
+
+/** The query that narrows a list or watch to a selection. */
+export function selectionQuery({ labelSelector, name }: Selection): Record<string, string> {
+  return {
+    ...(labelSelector === "" ? {} : { labelSelector }),
+    ...(name === "" ? {} : { fieldSelector: `metadata.name=${name}` }),
+  };
+}
+
+/** A selection in words, for messages. */
+export function describeSelection({ apiVersion, kind, namespace }: Selection): string {
+  return `list of ${kind} (${apiVersion})${namespace === "" ? "" : ` in namespace ${namespace}`}`;
+}
