@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { blameObject } from "../../src/agent/operations/blame.ts";
-import { PLAIN } from "../../src/cli/palette.ts";
-import { renderBlame } from "../../src/cli/render-blame.ts";
-import { renderJson } from "../../src/cli/render-json.ts";
+import { renderBlame } from "../../src/cli/commands/blame.ts";
+import { renderJson } from "../../src/cli/output/json.ts";
+import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import type { Json, JsonObject } from "../../src/core/object/json.ts";
 import { checkSchema } from "../support/check-schema.ts";
 import { type Target } from "../support/kube-client.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { findDifferences } from "../../src/agent/operations/preview.ts";
-import { PLAIN } from "../../src/cli/palette.ts";
-import { renderDifferences } from "../../src/cli/render-differences.ts";
-import { renderJson } from "../../src/cli/render-json.ts";
+import { renderDifferences } from "../../src/cli/commands/drift.ts";
+import { renderJson } from "../../src/cli/output/json.ts";
+import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { checkSchema } from "../support/check-schema.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { PLAIN } from "../../src/cli/palette.ts";
-import { renderStatus } from "../../src/cli/render-status.ts";
+import { renderStatus } from "../../src/cli/status/report.ts";
+import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import { type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
 import { labelOf } from "../../src/core/object/live-object.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { readWatchedStatus } from "../../src/agent/operations/status.ts";
-import { PLAIN } from "../../src/cli/palette.ts";
-import { renderStatus } from "../../src/cli/render-status.ts";
+import { renderStatus } from "../../src/cli/status/report.ts";
+import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import { auditMark, auditSince } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";
 import { MINUTE_MS } from "../support/fight-scene.ts";

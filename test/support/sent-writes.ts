@@ -1,4 +1,4 @@
-import { renderJson } from "../../src/cli/render-json.ts";
+import { renderJson } from "../../src/cli/output/json.ts";
 import { isJsonObject, listAt, textAt, textsAt } from "../../src/core/object/json.ts";
 import type { StackStatus } from "../../src/core/report/status-document.ts";
 import type { AuditEntry } from "./audit-log.ts";

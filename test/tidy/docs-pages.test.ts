@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { parseArguments } from "../../src/cli/parse-arguments.ts";
+import { parseArguments } from "../../src/cli/arguments/parser.ts";
 import { captures, codeBlocks, listFiles, PAGES, prose, ROOT, read, tableRows } from "./manual.ts";
 
 interface Link {

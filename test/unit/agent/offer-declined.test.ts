@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { PLAIN } from "../../../src/cli/palette.ts";
-import { renderStatus } from "../../../src/cli/render-status.ts";
+import { renderStatus } from "../../../src/cli/status/report.ts";
+import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { statusDocumentSchema } from "../../../src/core/report/published-schemas.ts";
 import type { DeclinedStatus } from "../../../src/core/report/status-document.ts";
 import type { FakeStack } from "../../support/fake-stack.ts";

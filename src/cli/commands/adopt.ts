@@ -1,0 +1,164 @@
+import { type Adoptable, findAdoptable } from "../../agent/operations/preview.ts";
+import { planAdoption } from "../../core/adopt/plan-adoption.ts";
+import type { Drift } from "../../core/drift/drift.ts";
+import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
+import type { Problem } from "../../core/problem.ts";
+import type { AdoptionDocument, StackAdoption } from "../../core/report/adoption-document.ts";
+import { describeAdoption } from "../../core/report/describe-adoption.ts";
+import { countText } from "../../core/wording/count-text.ts";
+import { describeProblem } from "../../core/wording/describe-problem.ts";
+import { describeRefusal } from "../../core/wording/describe-refusal.ts";
+import { shortCommit } from "../../core/wording/short-commit.ts";
+import type { WorkTreePort } from "../../ports/work-tree-port.ts";
+import type { Command } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showProblems } from "../output/errors.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { renderJson } from "../output/json.ts";
+import { findingLine } from "../status/faults.ts";
+import type { Line } from "../terminal/line.ts";
+import { paintLines } from "../terminal/paint.ts";
+import type { Palette } from "../terminal/palette.ts";
+
+type Adopting = Extract<Command, { readonly name: "adopt" }>;
+
+/**
+ * `adopt`: what others changed in the cluster, as an edit of the files of a working tree. Writes nothing to the cluster, and
+ * commits nothing.
+ *
+ * @returns the exit code.
+ */
+export async function adoptDrift(
+  command: Adopting,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const problems = findIdProblems(command.ids);
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  const tree = await outside.openWorkTree(loaded.stacks, command.folder);
+  if (!tree.ok) return showProblems(command, tree.problems, outside);
+  const found = await withStacks(loaded, outside, async ({ stack }) => findAdoptable(stack));
+  const stacks: StackAdoption[] = [];
+  for (const each of found) {
+    // oxlint-disable-next-line no-await-in-loop -- two stacks may have the same file: each reads what the other left
+    stacks.push(await adopt(each, command, tree.value));
+  }
+  const document: AdoptionDocument = {
+    dryRun: command.isDryRun,
+    folder: tree.value.folder,
+    stacks,
+  };
+  outside.stdout(
+    command.output === "json" ? renderJson(document) : renderAdoption(document, outside.palette),
+  );
+  return chooseCode(document);
+}
+
+function findIdProblems(ids: readonly string[]): readonly Problem[] {
+  const expected = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
+  return ids
+    .filter((id) => parseObjectId(id) === undefined)
+    .map((id) => ({ where: `adopt ${id}`, what: "invalid object ID", expected }));
+}
+
+async function adopt(
+  { status, manifests, drifts }: Adoptable,
+  { ids, isDryRun, includesRights }: Adopting,
+  tree: WorkTreePort,
+): Promise<StackAdoption> {
+  const chosen = drifts.filter(({ id }) => isMeant(id, ids));
+  const keys = new Set(chosen.map(({ id }) => objectKey(id)));
+  const named = manifests.filter(({ id }) => keys.has(objectKey(id)));
+  const files = await readFiles(new Set(named.map(({ place }) => place.file)), tree);
+  const adoption = planAdoption({ manifests: named, files, drifts: chosen, includesRights });
+  for (const [path, text] of isDryRun ? [] : adoption.files) {
+    // oxlint-disable-next-line no-await-in-loop -- a few files of this machine
+    await tree.write(path, text);
+  }
+  return describeAdoption(adoption, { status, files });
+}
+
+/** Without a namespace an id means every object of that kind and name. */
+function isMeant(id: Drift["id"], ids: readonly string[]): boolean {
+  if (ids.length === 0) return true;
+  return ids.some((text) => {
+    const asked = parseObjectId(text);
+    if (asked === undefined) return false;
+    const namespace = asked.namespace === "" ? id.namespace : asked.namespace;
+    return objectKey({ ...asked, namespace }) === objectKey(id);
+  });
+}
+
+async function readFiles(
+  paths: ReadonlySet<string>,
+  tree: WorkTreePort,
+): Promise<ReadonlyMap<string, string>> {
+  const texts = await Promise.all(
+    [...paths].map(async (path) => [path, await tree.read(path)] as const),
+  );
+  return new Map(
+    texts.flatMap(([path, text]) => (text === undefined ? [] : [[path, text] as const])),
+  );
+}
+
+function chooseCode({ stacks }: AdoptionDocument): number {
+  const isUnknown = stacks.some(({ refusals }) => refusals.some(({ id }) => id === ""));
+  if (isUnknown) return EXIT_CODES.refused;
+  if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.problem;
+  const isLeft = stacks.some(({ refused, refusals }) => refused.length > 0 || refusals.length > 0);
+  return isLeft ? EXIT_CODES.open : EXIT_CODES.inSync;
+}
+
+/** The edit, or why there is none, by drift; with `--dry-run` the lines as well. */
+function renderAdoption(document: AdoptionDocument, palette: Palette): string {
+  return document.stacks
+    .map((stack) => paintLines(listAdoption(stack, document), palette))
+    .join("\n");
+}
+
+function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonly Line[] {
+  const { dryRun } = document;
+  return [
+    [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, document)}`],
+    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
+    ...stack.edited.map((each) =>
+      findingLine(
+        dryRun ? "would edit" : "edited",
+        `${each.where}: ${each.id} ${each.path}`,
+        "good",
+      ),
+    ),
+    ...stack.refused.map(({ id, path, message, where }) =>
+      findingLine(
+        "not adopted",
+        `${id} ${path}: ${message}${where === "" ? "" : ` (${where})`}`,
+        "wait",
+      ),
+    ),
+    ...(dryRun ? stack.files.flatMap(({ diff }) => diff.trimEnd().split("\n").map(diffLine)) : []),
+  ];
+}
+
+function headlineOf(
+  { edited, refused, files, refusals, revision }: StackAdoption,
+  { dryRun, folder }: AdoptionDocument,
+): string {
+  if (refusals.some(({ id }) => id === "")) {
+    return "drift is unknown because the cluster or the repository could not be read";
+  }
+  if (revision === "") return "no active revision yet";
+  if (edited.length + refused.length === 0) {
+    return `nothing to adopt, the cluster matches Git at ${shortCommit(revision)}`;
+  }
+  const verb = dryRun ? "would be written" : "written";
+  const left = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
+  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${left}`;
+}
+
+function diffLine(line: string): Line {
+  if (/^(?:---|\+\+\+|@@) ?/.test(line)) return [{ text: line, tone: "faint" }];
+  return [{ text: line, tone: line.startsWith("+") ? "good" : "bad" }];
+}

@@ -1,0 +1,46 @@
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import type { Outside } from "../context/outside.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import type { Line } from "../terminal/line.ts";
+import { paintLines } from "../terminal/paint.ts";
+import { shellText } from "../terminal/shell-quote.ts";
+
+/** Runs the embedded cluster alone until it is stopped, or says where the one is that another process runs. */
+export async function runCluster(config: AgentConfig, outside: Outside): Promise<number> {
+  const { isOwn, kubeconfig } = await outside.openEmbedded(config);
+  outside.stdout(paintLines(linesOf(kubeconfig, isOwn), outside.palette));
+  if (isOwn) await untilAborted(outside.signal);
+  return EXIT_CODES.inSync;
+}
+
+function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
+  const state = isOwn
+    ? "The embedded cluster is running. Press Ctrl-C to stop it; its state is kept for the next start."
+    : "The embedded cluster for this workDir is already running in another process.";
+  // What is exported is to hold in every folder.
+  const path = kubeconfig.startsWith("/")
+    ? shellText(kubeconfig)
+    : `"$PWD"/${shellText(kubeconfig)}`;
+  return [[state], [], command(`export KUBECONFIG=${path}`), ...TO_TRY, []];
+}
+
+const TO_TRY: readonly Line[] = [
+  command("kubectl create deployment web --image=web:1.0.0 --replicas=3"),
+  command("kubectl set image deployment/web web=web:2.0.0", "starts a rolling update"),
+  command(
+    "kubectl set image deployment/web web=web:broken-3.0.0",
+    "simulates an image pull failure",
+  ),
+];
+
+function command(text: string, note = ""): Line {
+  const comment = note === "" ? "" : `  # ${note}`;
+  return ["  ", { text, tone: "strong" }, { text: comment, tone: "faint" }];
+}
+
+async function untilAborted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  await new Promise<void>((resolve) => {
+    signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}

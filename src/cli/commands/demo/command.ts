@@ -1,0 +1,149 @@
+import { describeState } from "../../../core/wording/describe-state.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { Outside } from "../../context/outside.ts";
+import { withStacks } from "../../context/stacks.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { openDemoAgent } from "./agent.ts";
+import { demoConfig } from "./config.ts";
+import { playForeignEdit } from "./drift-scene.ts";
+import { playFight } from "./fight-scene.ts";
+import { playInstall } from "./install-scene.ts";
+import { openNarrator } from "./narrator.ts";
+import type { Playing } from "./playing.ts";
+import { openStatusFeed } from "./status-feed.ts";
+import { playUpgrade } from "./upgrade-scene.ts";
+
+/** One part of the demo. */
+interface Act {
+  readonly title: string;
+  /** @returns what went otherwise than it should, in a sentence. */
+  readonly play: (playing: Playing) => Promise<string | undefined>;
+}
+
+const ACTS: readonly Act[] = [
+  { title: "Act 1: install", play: playInstall },
+  { title: "Act 2: upgrade everything in one commit", play: playUpgrade },
+  { title: "Act 3: revert a manual edit", play: playForeignEdit },
+  { title: "Act 4: a fight with another controller", play: playFight },
+];
+
+const OPENING = [
+  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has four acts and takes about a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
+];
+
+const CLOSING = [
+  "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
+];
+
+/** An act that takes longer does not come to its end any more, in milliseconds. */
+const ACT_MS_MAX = 120_000;
+const POD_START_MS = 500;
+const POD_START_FAST_MS = 60;
+const COLUMNS_MAX = 100;
+/** Lines of the agent's log that are kept in case of trouble. */
+const LOG_LINES_MAX = 100;
+
+/**
+ * Plays the demo to its end, on a cluster and a repository of its own: nothing of the user's is read or written.
+ *
+ * @returns 0; 1 when an act does not come to its end, or when it is stopped.
+ */
+export async function runDemo(
+  { isFast }: { readonly isFast: boolean },
+  outside: Outside,
+): Promise<number> {
+  const log: string[] = [];
+  const restoreLog = outside.redirectLog((line) => {
+    log.push(line);
+    if (log.length > LOG_LINES_MAX) log.shift();
+  });
+  const wrong = await playAll(isFast, outside).finally(restoreLog);
+  if (wrong === undefined) return EXIT_CODES.inSync;
+  if (!outside.signal.aborted) outside.stderr.write(log.join(""));
+  outside.stderr.write(`${wrong}\n`);
+  return EXIT_CODES.open;
+}
+
+async function playAll(isFast: boolean, outside: Outside): Promise<string | undefined> {
+  const stage = await outside.openDemo();
+  const podStartMs = isFast ? POD_START_FAST_MS : POD_START_MS;
+  const { config, stack } = demoConfig({ folder: stage.folder, podStartMs });
+  const { branch, url: repository } = stack.source;
+  await stage.makeRepository({ repository, branch });
+  const { kubeconfig } = await outside.openEmbedded(config);
+  const [wrong] = await withStacks({ config, stacks: [stack] }, outside, async (opened) => {
+    const feed = openStatusFeed();
+    const agent = openDemoAgent(opened, { feed, outside });
+    const pause = pauseUntil(outside.signal, opened.stack.setup.ports.clock);
+    const narrator = openNarrator({
+      print: outside.stdout,
+      palette: outside.palette,
+      columns: columnsOf(outside),
+      now: outside.now,
+      pause: isFast ? async () => Promise.resolve() : pause,
+    });
+    const { now } = outside;
+    const { stack: played } = opened;
+    try {
+      return await playActs(
+        { stage, repository, kubeconfig, stack: played, agent, feed, narrator, now, pause },
+        outside.signal,
+      );
+    } finally {
+      await agent.stop();
+    }
+  });
+  return wrong;
+}
+
+async function playActs(playing: Playing, signal: AbortSignal): Promise<string | undefined> {
+  const stopped = whenAborted(signal);
+  await Promise.race([playing.narrator.say(OPENING), stopped]);
+  for (const { title, play } of ACTS) {
+    if (signal.aborted) return STOPPED;
+    playing.narrator.title(title);
+    // oxlint-disable-next-line no-await-in-loop -- one act after the other
+    const wrong = await Promise.race([
+      play(playing),
+      stopped,
+      playing.agent.failed(),
+      whenLate(playing),
+    ]);
+    if (wrong !== undefined) return wrong === STOPPED ? wrong : `${title}: ${wrong}`;
+  }
+  await Promise.race([playing.narrator.say(CLOSING), stopped]);
+  return undefined;
+}
+
+const STOPPED = "The demo was stopped and its temporary files were removed.";
+
+async function whenLate({ feed, stack }: Playing): Promise<string> {
+  await new Promise<void>((resolve) => {
+    stack.setup.ports.clock.after(ACT_MS_MAX, resolve);
+  });
+  const status = feed.current();
+  const state =
+    status === undefined ? "the agent has not reported a status" : describeState(status).text;
+  return `timed out after two minutes; ${state}`;
+}
+
+async function whenAborted(signal: AbortSignal): Promise<string> {
+  if (signal.aborted) return STOPPED;
+  return new Promise((resolve) => {
+    signal.addEventListener("abort", () => resolve(STOPPED), { once: true });
+  });
+}
+
+/** Waits; for ever once the signal came. */
+function pauseUntil(signal: AbortSignal, clock: ClockPort): (delayMs: number) => Promise<void> {
+  return async (delayMs) =>
+    new Promise((resolve) => {
+      clock.after(delayMs, () => {
+        if (!signal.aborted) resolve();
+      });
+    });
+}
+
+function columnsOf({ stderr }: Outside): number {
+  return stderr.isTerminal ? Math.min(COLUMNS_MAX, stderr.columns()) : COLUMNS_MAX;
+}

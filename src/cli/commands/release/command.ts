@@ -1,0 +1,147 @@
+import { letGo } from "../../../agent/operations/release/object.ts";
+import { type LeftStack, letGoOfStack, ownersOf } from "../../../agent/operations/release/stack.ts";
+import type { LeavingStack } from "../../../agent/operations/release/state.ts";
+import { takeTurn } from "../../../agent/operations/release/turn.ts";
+import { closeStack } from "../../../agent/reconcile/reconciler.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
+import type { ReleaseDocument, ReleasedObject } from "../../../core/report/release-document.ts";
+import type { StackStatus } from "../../../core/report/status-document.ts";
+import { countText } from "../../../core/wording/count-text.ts";
+import type { Command } from "../../arguments/command.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import type { Outside } from "../../context/outside.ts";
+import { showProblems } from "../../output/errors.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { renderJson } from "../../output/json.ts";
+import type { Line, Tone } from "../../terminal/line.ts";
+import { paintLines } from "../../terminal/paint.ts";
+import type { Palette } from "../../terminal/palette.ts";
+import { findReleased, type Released } from "./targets.ts";
+
+type Releasing = Extract<Command, { readonly name: "release" }>;
+
+/**
+ * Lets an object or a whole stack go. What the agent would take again at its next look is not let go: Git, or the configuration,
+ * has to say first that it leaves it alone.
+ *
+ * @throws {ClusterError} when the cluster refuses the whole, or a running agent does not let it go in time.
+ */
+export async function releaseObjects(
+  command: Releasing,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const [first] = loaded.stacks;
+  if (first === undefined) return EXIT_CODES.problem;
+  const opened = await outside.openStack(loaded.config, first, {});
+  try {
+    const found = await findReleased(command.target, { loaded, opened, outside });
+    if (!found.ok) return showProblems(command, found.problems, outside);
+    const left = await release(found.value, command, outside.signal);
+    const { document } = left;
+    outside.stdout(
+      command.output === "json" ? renderJson(document) : renderRelease(document, outside.palette),
+    );
+    return exitCodeOf(left);
+  } finally {
+    await closeStack(opened.stack);
+  }
+}
+
+interface Left {
+  readonly document: ReleaseDocument;
+  readonly isUnknown: boolean;
+}
+
+function exitCodeOf({ document, isUnknown }: Left): number {
+  if (isUnknown) return EXIT_CODES.refused;
+  const isRefused = document.objects.some(({ outcome }) => outcome === "refused");
+  return isRefused ? EXIT_CODES.open : EXIT_CODES.inSync;
+}
+
+async function release(released: Released, command: Releasing, signal: AbortSignal): Promise<Left> {
+  const { isDryRun, timeoutMs } = command;
+  if (released.kind === "nothing") {
+    const { id, outcome, message } = released;
+    const objects = [{ id, outcome, message }];
+    return { document: { stack: "", dryRun: isDryRun, objects }, isUnknown: false };
+  }
+  const { stack } = released;
+  function shown({ objects, isUnknown }: LeftStack): Left {
+    return { document: { stack: stack.name, dryRun: isDryRun, objects }, isUnknown };
+  }
+  if (isDryRun) return shown(await releaseOf(released, { isDryRun }));
+  const key = released.kind === "object" ? objectKey(released.ref.id) : undefined;
+  const turn = await takeTurn(stack, {
+    signal,
+    timeoutMs,
+    isLeftBy: (status) => isLeftBy(status, key, released.revision),
+  });
+  try {
+    return shown(await releaseOf(released, { isDryRun, keep: turn.keep }));
+  } finally {
+    await turn.end();
+  }
+}
+
+async function releaseOf(
+  released: Exclude<Released, { readonly kind: "nothing" }>,
+  options: { readonly isDryRun: boolean; readonly keep?: () => Promise<void> },
+): Promise<LeftStack> {
+  const { isDryRun, keep } = options;
+  return released.kind === "object"
+    ? { objects: [await releaseOne(released.stack, released.ref, isDryRun)], isUnknown: false }
+    : letGoOfStack(released.stack, {
+        isDryRun,
+        beforeEach: async () => keep?.(),
+      });
+}
+
+async function releaseOne(
+  stack: LeavingStack,
+  ref: ObjectRef,
+  isDryRun: boolean,
+): Promise<ReleaseDocument["objects"][number]> {
+  return letGo(ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
+}
+
+/** Whether the agent leaves the object alone, or all of the stack, at that revision or, where Git was not asked, at any. */
+function isLeftBy(
+  { objects, revision }: StackStatus,
+  key: ObjectKey | undefined,
+  wanted: string | undefined,
+): boolean {
+  if (wanted !== undefined && revision !== wanted) return false;
+  const concerned = objects.filter(({ id }) => key === undefined || id === key);
+  return concerned.every(({ mode }) => mode === "off");
+}
+
+/** What was let go, or would be, for people: one line for each object, then the count. */
+export function renderRelease(document: ReleaseDocument, palette: Palette): string {
+  const { dryRun, objects, stack } = document;
+  const released = objects.filter(({ outcome }) => outcome === "released").length;
+  if (objects.length === 0) {
+    return paintLines([[`${stack}: no managed objects in the cluster`]], palette);
+  }
+  const verb = dryRun ? "would be released" : "released";
+  const rest = dryRun ? "nothing was written" : "field values are unchanged";
+  const of = stack === "" ? "" : `${stack}: `;
+  const count =
+    released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${rest}`;
+  const lines: readonly Line[] = [
+    ...objects.map((each) => describe(each, verb)),
+    [`${of}${count}`],
+  ];
+  return paintLines(lines, palette);
+}
+
+function describe({ id, outcome, message }: ReleasedObject, verb: string): Line {
+  if (outcome === "released") return [{ text: verb, tone: "good" }, ` ${id}`];
+  return [{ text: WORDS[outcome], tone: TONES[outcome] }, ` ${id}: ${message}`];
+}
+
+const WORDS = { gone: "nothing to do", "not-ours": "nothing to do", refused: "failed" } as const;
+const TONES = { gone: "faint", "not-ours": "faint", refused: "bad" } as const satisfies Record<
+  string,
+  Tone
+>;

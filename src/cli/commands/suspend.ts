@@ -1,0 +1,49 @@
+import { suspendStack } from "../../agent/operations/controls.ts";
+import { parseDuration } from "../../core/config/parse-duration.ts";
+import type { Command } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { renderJson } from "../output/json.ts";
+
+type Suspending = Extract<Command, { readonly name: "suspend" | "resume" }>;
+
+/** Holds the named stack still, or lets it go on: whichever agent holds it sees that at once. @throws {ClusterError} */
+export async function suspendStacks(
+  command: Suspending,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const suspension =
+    command.name === "resume"
+      ? undefined
+      : { reason: command.reason, until: endOf(command.until, outside.now()) };
+  await withStacks(loaded, outside, async ({ stack }) => suspendStack(stack, suspension));
+  outside.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
+  return EXIT_CODES.inSync;
+}
+
+function endOf(until: string | undefined, nowMs: number): string {
+  if (until === undefined) return "";
+  const durationMs = parseDuration(until);
+  return new Date(durationMs === undefined ? Date.parse(until) : nowMs + durationMs).toISOString();
+}
+
+/** A stack that was held still, and until when (RFC 3339; empty: until somebody resumes it), or that goes on. */
+export interface Suspended {
+  readonly stack: string;
+  /** `undefined`: it goes on. */
+  readonly suspension: { readonly reason: string; readonly until: string } | undefined;
+}
+
+/** What `suspend` and `resume` did, as a line or as one JSON document. */
+export function renderSuspension(
+  { stack, suspension }: Suspended,
+  output: "text" | "json",
+): string {
+  if (output === "json") return renderJson({ name: stack, suspended: suspension ?? null });
+  if (suspension === undefined) return `${stack}: resumed\n`;
+  const until = suspension.until === "" ? "" : ` until ${suspension.until}`;
+  return `${stack}: suspended${until}\n`;
+}

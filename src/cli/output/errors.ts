@@ -1,0 +1,50 @@
+import type { Problem } from "../../core/problem.ts";
+import type { RefusalStatus } from "../../core/report/status-document.ts";
+import { describeProblem } from "../../core/wording/describe-problem.ts";
+import { describeRefusal } from "../../core/wording/describe-refusal.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import type { Outside } from "../context/outside.ts";
+import { paintLines } from "../terminal/paint.ts";
+import type { Palette } from "../terminal/palette.ts";
+import { EXIT_CODES } from "./exit-code.ts";
+import { renderJson } from "./json.ts";
+
+/** Prints the problems that end a command. @returns the exit code. */
+export function showProblems(
+  { output }: Pick<CommandOptions, "output">,
+  problems: readonly Problem[],
+  outside: Pick<Outside, "stdout" | "stderr">,
+): number {
+  if (output === "json") outside.stdout(renderJson({ stacks: [], problems }));
+  else outside.stderr.write(renderProblems(problems, outside.stderr.palette));
+  return EXIT_CODES.problem;
+}
+
+/** Problems of arguments, configuration or manifests, one line each. */
+export function renderProblems(problems: readonly Problem[], palette: Palette): string {
+  return paintLines(
+    problems.map((problem) => [{ text: describeProblem(problem), tone: "bad" }]),
+    palette,
+  );
+}
+
+/** Prints the refusal that ends a command. @returns the exit code. */
+export function showRefusal(
+  { output }: Pick<CommandOptions, "output">,
+  refusal: RefusalStatus,
+  outside: Pick<Outside, "stdout" | "stderr">,
+): number {
+  if (output === "json") outside.stdout(renderJson({ stacks: [], refusals: [refusal] }));
+  outside.stderr.write(renderRefusal(refusal, outside.stderr.palette));
+  return EXIT_CODES.refused;
+}
+
+/** What the cluster or the repository refused, in one line. */
+export function renderRefusal(refusal: RefusalStatus, palette: Palette): string {
+  return paintLines([[{ text: `error: ${describeRefusal(refusal)}`, tone: "bad" }]], palette);
+}
+
+/** Where a defect was thrown, not what it was about: an error's own fields may hold an object of the cluster. */
+export function detailOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

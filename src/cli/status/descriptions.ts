@@ -1,0 +1,78 @@
+import { findDriftTime } from "../../core/report/drift-time.ts";
+import type {
+  BlockerStatus,
+  DriftStatus,
+  ObjectStatus,
+} from "../../core/report/status-document.ts";
+import { explainCause } from "../../core/wording/explain-cause.ts";
+import { explainAction, explainChange } from "../../core/wording/explain-change.ts";
+import { explainHeld } from "../../core/wording/explain-held.ts";
+import { explainMode } from "../../core/wording/explain-mode.ts";
+import { explainReleases } from "../../core/wording/explain-releases.ts";
+import type { Naming } from "../../core/wording/name-objects.ts";
+import { ageText } from "./age.ts";
+
+/**
+ * A blocker in words, with its reason code and age:
+ * `waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 3m)`.
+ */
+export function describeBlocker(
+  blocker: BlockerStatus,
+  { name, nowMs }: { readonly name: Naming; readonly nowMs: number },
+): string {
+  const { reason, since } = blocker;
+  const age = ageText(since, nowMs);
+  const note = age === "" || age === "0s" ? reason : `${reason}, for ${age}`;
+  return `${explainHeld(blocker, name)} (${note})`;
+}
+
+/** What is still to be done reads otherwise. */
+const PLANNED: ReadonlyMap<string, string> = new Map([
+  ["reverted", "would be reverted"],
+  ["contested", "would be reverted after a backoff; the field is contested"],
+]);
+
+interface ChangeView {
+  readonly name: Naming;
+  readonly nowMs: number;
+  readonly tense: "done" | "planned";
+}
+
+/**
+ * A drift in words: `Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted`. Where the
+ * cluster recorded no time, it says when the agent saw it: `somebody deleted it, seen 2m ago`.
+ */
+export function describeChange(drift: DriftStatus, { name, nowMs, tense }: ChangeView): string {
+  const planned = tense === "planned" ? PLANNED.get(drift.action) : undefined;
+  return `${name(drift.id)}: ${explainChange(drift)}${whenText(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
+}
+
+/** That it was seen just now is no more than that it is told. */
+function whenText(drift: DriftStatus, nowMs: number): string {
+  const when = findDriftTime(drift);
+  const age = when === undefined ? "" : ageText(when.time, nowMs);
+  if (when?.kind === "seen") return age === "" || age === "0s" ? "" : `, seen ${age} ago`;
+  return age === "" ? "" : `, ${age} ago`;
+}
+
+/** The cause of a stall, a mode of its own, the conditions of an object and what it gives up, in words. */
+export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
+  const { cause, conditions, releases = [] } = object;
+  const released = releases.length === 0 ? [] : [explainReleases({ releases })];
+  return [
+    ...released,
+    ...(cause === undefined ? [] : [explainCause(cause)]),
+    ...[explainMode(object)].flatMap((text) => text ?? []),
+    ...conditions.map(({ type, since, message }) => {
+      const age = ageText(since, nowMs);
+      const head = age === "" ? type : `${type} for ${age}`;
+      return message === "" ? head : `${head}: ${message}`;
+    }),
+  ];
+}
+
+/** Equal for a drift that is still the same one, in the same state: what was told of it needs not be told again. */
+export function driftState(drift: DriftStatus): string {
+  const { id, path, manager, live, at, seenAt, action } = drift;
+  return JSON.stringify([id, path, manager, live, at, seenAt, action]);
+}
