@@ -4,7 +4,7 @@ import { subscribe } from "node:diagnostics_channel";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openSource } from "../../src/adapters/git/open-source.ts";
+import { openSource } from "../../src/adapters/git/source.ts";
 import { openRenderers } from "../../src/adapters/render/renderers.ts";
 import { selectSource } from "../../src/agent/render/files.ts";
 import { renderFiles } from "../../src/agent/render/outputs.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { openRemoteClone } from "../../src/adapters/git/open-remote-clone.ts";
+import { openRemoteClone } from "../../src/adapters/git/remote/clone-settings.ts";
 import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
 import { BRANCH } from "../support/ledger-branch.ts";
 import { refusalOf } from "../support/source-texts.ts";

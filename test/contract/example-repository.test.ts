@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { createSystemClock } from "../../src/adapters/clock/system-clock.ts";
-import { commitEdit } from "../../src/adapters/git/commit-edit.ts";
-import { EXAMPLE_MANIFESTS } from "../../src/adapters/git/example-manifests.ts";
-import { LocalRepository } from "../../src/adapters/git/local-repository.ts";
-import { seedExample } from "../../src/adapters/git/seed-example.ts";
-import { seedRepository } from "../../src/adapters/git/seed-repository.ts";
+import { EXAMPLE_MANIFESTS } from "../../src/adapters/files/example-manifests.ts";
+import { seedRepository } from "../../src/adapters/git/example/repository.ts";
+import { commitEdit } from "../../src/adapters/git/example/work-tree.ts";
+import { LocalRepository } from "../../src/adapters/git/local/repository.ts";
+import { seedExample } from "../../src/adapters/git/surroundings.ts";
 import { ENVIRONMENT } from "../real/environment.ts";
 import { readConfig } from "../support/config-text.ts";
 

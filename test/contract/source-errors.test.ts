@@ -3,7 +3,7 @@ import { mkdtemp } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { renderPktLine } from "../../src/adapters/git/pkt-line.ts";
+import { renderPktLine } from "../../src/adapters/git/transport/pkt-line.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { commitFiles } from "../support/git-repository.ts";
 import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";

@@ -3,7 +3,7 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openCommitSigner } from "../../src/adapters/git/open-commit-signer.ts";
+import { openCommitSigner } from "../../src/adapters/git/signing/commit-signer.ts";
 import { makeSshKey } from "../support/make-ssh-key.ts";
 import { refusalOf } from "../support/source-texts.ts";
 

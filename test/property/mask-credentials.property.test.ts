@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { locateRepository } from "../../src/adapters/git/locate-repository.ts";
-import { maskCredentials } from "../../src/adapters/git/mask-credentials.ts";
+import { locateRepository } from "../../src/adapters/git/remote/location.ts";
+import { maskCredentials } from "../../src/adapters/http/credential-mask.ts";
 
 /** What a token looks like: no spaces or quotes, but anything that means something in a URL or a pattern. */
 const token = fc

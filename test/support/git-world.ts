@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type GitLimits } from "../../src/adapters/git/git-limits.ts";
-import { openLedger } from "../../src/adapters/git/open-ledger.ts";
-import { openOfferBranch } from "../../src/adapters/git/open-offer-branch.ts";
-import { openSource } from "../../src/adapters/git/open-source.ts";
+import { openOfferBranch } from "../../src/adapters/git/branches/proposal-branch.ts";
+import { openLedger } from "../../src/adapters/git/branches/report-branch.ts";
+import { type GitLimits } from "../../src/adapters/git/remote/limits.ts";
+import { openSource } from "../../src/adapters/git/source.ts";
 import type { SourceConfig } from "../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import type { LedgerPort } from "../../src/ports/ledger-port.ts";

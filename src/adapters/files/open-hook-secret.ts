@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { HooksConfig } from "../../core/config/agent-config.ts";
 import { SourceError } from "../../core/source-error.ts";
-import { TokenFile } from "../git/token-file.ts";
+import { TokenFile } from "./token-file.ts";
 
 /**
  * Reads the secret of hooks: from a file each time that it changes, or the value of a variable; `undefined` without hooks.

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import type { PullRequestConfig } from "../../core/config/agent-config.ts";
 import { ForgeError } from "../../core/forge-error.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
-import { TokenFile } from "../git/token-file.ts";
+import { TokenFile } from "../files/token-file.ts";
 import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./forge-http.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea-forge.ts";
 import { createGitHubForge, gitHubHeaders } from "./github-forge.ts";

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
-import { openOfferBranch } from "../git/open-offer-branch.ts";
-import type { Committer, SignCommit } from "../git/write-commit.ts";
+import { openOfferBranch } from "../git/branches/proposal-branch.ts";
+import type { Committer, SignCommit } from "../git/store/commit-writer.ts";
 import { openForge } from "./open-forge.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
 import { maskCredentials as maskShapes } from "../../core/report/mask-credentials.ts";
 import { visibleText } from "../../core/report/visible-text.ts";
-import { maskCredentials } from "../git/mask-credentials.ts";
+import { maskCredentials } from "../http/credential-mask.ts";
 
 const LENGTH_MAX = 200;
 

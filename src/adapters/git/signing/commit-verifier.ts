@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../../core/source-error.ts";
-import { readKeyFile } from "../key-file.ts";
-import type { ObjectStore } from "../object-store.ts";
-import { withPrivateFiles } from "../private-files.ts";
-import { requireProgram } from "../programs.ts";
+import { readKeyFile } from "../../files/key-file.ts";
+import { withPrivateFiles } from "../keys/private-files.ts";
+import { requireProgram } from "../keys/programs.ts";
+import type { ObjectStore } from "../store/object-store.ts";
 import { parseTrustedKeys } from "./trusted-keys.ts";
 
 const PROGRAM_TIMEOUT_MS = 30_000;

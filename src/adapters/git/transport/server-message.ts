@@ -1,5 +1,5 @@
 import { SourceError } from "../../../core/source-error.ts";
-import { parsePktLines, textOfPkt } from "../pkt-line.ts";
+import { parsePktLines, textOfPkt } from "./pkt-line.ts";
 
 const QUOTE_LENGTH_MAX = 500;
 /** Larger responses are packs, which are not worth copying to look for an error. */

@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { SourceError } from "../../../core/source-error.ts";
-import { maskCredentials } from "../mask-credentials.ts";
-import { PKT_FLUSH } from "../pkt-line.ts";
+import { maskCredentials } from "../../http/credential-mask.ts";
+import { PKT_FLUSH } from "./pkt-line.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
 import type { ExchangeBudget } from "./transport.ts";
 

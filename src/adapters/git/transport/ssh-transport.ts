@@ -1,12 +1,12 @@
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
 import type { SshAddress } from "../../../core/source/address.ts";
 import { SourceError } from "../../../core/source-error.ts";
-import { readKeyFile } from "../key-file.ts";
-import { maskCredentials } from "../mask-credentials.ts";
-import { parseSigningKey } from "../parse-signing-key.ts";
-import { PKT_FLUSH, renderPktLine } from "../pkt-line.ts";
-import { withPrivateFiles } from "../private-files.ts";
-import { requireProgram } from "../programs.ts";
+import { readKeyFile } from "../../files/key-file.ts";
+import { maskCredentials } from "../../http/credential-mask.ts";
+import { withPrivateFiles } from "../keys/private-files.ts";
+import { parseSigningKey } from "../keys/private-key.ts";
+import { requireProgram } from "../keys/programs.ts";
+import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
 import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
 

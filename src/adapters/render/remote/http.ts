@@ -3,7 +3,7 @@ import { request } from "undici";
 import { isLoopback } from "../../../core/config/loopback.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { SourceError } from "../../../core/source-error.ts";
-import { createHttpsAgent } from "../../git/create-https-agent.ts";
+import { createHttpsAgent } from "../../http/https-agent.ts";
 import type { Access } from "./access.ts";
 
 const REDIRECTS_MAX = 5;

@@ -5,7 +5,7 @@ import { RenderError } from "../../../core/render/error.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import { SourceError } from "../../../core/source-error.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { openSource } from "../../git/open-source.ts";
+import { openSource } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";
 import type { Access } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { locateRepository } from "../../../../src/adapters/git/locate-repository.ts";
+import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
 import { checkSourceUrl } from "../../../../src/core/config/check-source-url.ts";
 import { CHECK_TEXT } from "../../../../src/core/config/check-text.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/loopback.ts";

@@ -1,0 +1,105 @@
+import { join } from "node:path";
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type {
+  OfferBranchPort,
+  OfferChange,
+  OfferTip,
+  RebuiltOffer,
+} from "../../../ports/offer-branch-port.ts";
+import type { RemoteClone } from "../remote/clone.ts";
+import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import { locateRepository } from "../remote/location.ts";
+import { parseGitCommit } from "../store/commit-format.ts";
+import { type Committer, commitTree, type SignCommit, stageFiles } from "../store/commit-writer.ts";
+
+/**
+ * The branch of a stack's pull request in the source's repository. Nothing is read or requested yet; its clone is one of its own.
+ *
+ * @throws {SourceError} `unsupported` for URLs that are not read, and for a folder: there is no forge to ask.
+ */
+export function openOfferBranch(
+  config: SourceConfig,
+  offer: {
+    readonly branch: string;
+    readonly committer: Committer;
+    readonly sign: SignCommit | undefined;
+  },
+  surroundings: RepositorySurroundings & { readonly clock: ClockPort },
+): OfferBranchPort {
+  const { clock, configFolder, workDir } = surroundings;
+  const location = locateRepository(config.url, configFolder);
+  if (location.kind === "folder") {
+    throw new SourceError("unsupported", `${config.url}: pull requests need a remote repository`);
+  }
+  const clone = openRemoteClone(
+    config,
+    { url: location.url, ref: { branch: config.branch } },
+    { ...surroundings, workDir: join(workDir, "offer") },
+  );
+  return new GitOfferBranch({ ...offer, clone, clock });
+}
+
+interface OfferBranchParts {
+  /** Of the branch that is synced. */
+  readonly clone: RemoteClone;
+  readonly branch: string;
+  readonly committer: Committer;
+  readonly sign: SignCommit | undefined;
+  readonly clock: ClockPort;
+}
+
+/** The branch of a pull request behind Git's smart HTTP protocol. */
+class GitOfferBranch implements OfferBranchPort {
+  readonly #parts: OfferBranchParts;
+
+  constructor(parts: OfferBranchParts) {
+    this.#parts = parts;
+  }
+
+  async findTip(): Promise<OfferTip | undefined> {
+    const { clone, branch } = this.#parts;
+    const commit = await clone.findTipOf(branch);
+    if (commit === undefined) return undefined;
+    // It makes the clone in which the commit can be read.
+    await clone.findTip();
+    return { commit, isOurs: (await this.#read(commit))?.isOurs ?? false };
+  }
+
+  async rebuild(change: OfferChange): Promise<RebuiltOffer> {
+    const { clone, branch, clock } = this.#parts;
+    const { base, files, expected } = change;
+    if ((await clone.findTip()) !== base) return { kind: "lost" };
+    const staged = await clone.reading(async () => await stageFiles(clone.store, base, files));
+    if (staged.isSame) return { kind: "empty" };
+    const present = expected === undefined ? undefined : await this.#read(expected);
+    const isThere = present?.tree === staged.tree && present.parents.join() === base;
+    if (expected !== undefined && isThere) return { kind: "same", commit: expected };
+    const request = { ...this.#parts, store: clone.store, parent: base, change, atMs: clock.now() };
+    const commit = await clone.reading(async () => await commitTree(request, staged));
+    const outcome = await clone.push({ commit, expected, branch });
+    return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost" };
+  }
+
+  async close(): Promise<void> {
+    await this.#parts.clone.close();
+  }
+
+  /** `undefined`: nobody hands it out, so it is not ours either. */
+  async #read(commit: string): Promise<ReadCommit | undefined> {
+    const { clone, committer } = this.#parts;
+    if (!(await clone.tryFetch(commit))) return undefined;
+    const bytes = await clone.reading(async () => await clone.store.read(commit, "commit"));
+    const read = parseGitCommit(bytes);
+    if (read === undefined) return undefined;
+    // Whoever amends a commit becomes its committer; whoever adds one is that of the tip.
+    return { ...read, isOurs: read.committer === `${committer.name} <${committer.email}>` };
+  }
+}
+
+interface ReadCommit {
+  readonly tree: string;
+  readonly parents: readonly string[];
+  readonly isOurs: boolean;
+}

@@ -1,0 +1,43 @@
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { LedgerPort } from "../../../ports/ledger-port.ts";
+import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import { locateRepository } from "../remote/location.ts";
+import type { Committer, SignCommit } from "../store/commit-writer.ts";
+import { LocalLedger } from "./local-report-branch.ts";
+import { GitLedger } from "./remote-report-branch.ts";
+
+/**
+ * The ledger branch in the source's repository. Nothing is read or requested yet.
+ *
+ * @throws {SourceError} `unsupported` for URLs that are not read, and when the ledger is the source branch itself.
+ */
+export function openLedger(
+  config: SourceConfig,
+  ledger: {
+    readonly branch: string;
+    readonly committer: Committer;
+    readonly sign?: SignCommit | undefined;
+  },
+  surroundings: RepositorySurroundings & { readonly clock: ClockPort },
+): LedgerPort {
+  const { branch, committer, sign } = ledger;
+  if (branch === config.branch) {
+    throw new SourceError(
+      "unsupported",
+      `cannot push reports to the source branch ${branch}; change reports.branch`,
+    );
+  }
+  const { clock, configFolder } = surroundings;
+  const location = locateRepository(config.url, configFolder);
+  switch (location.kind) {
+    case "folder":
+      return new LocalLedger({ folder: location.path, branch, committer, sign, clock });
+    case "remote": {
+      const { url } = location;
+      const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
+      return new GitLedger({ clone, committer, sign, clock, where: `${url} ${branch}` });
+    }
+  }
+}

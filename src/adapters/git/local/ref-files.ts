@@ -1,0 +1,168 @@
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { SourceError } from "../../../core/source-error.ts";
+import type { GitRef } from "../store/refs.ts";
+
+const SYMBOLIC_STEPS_MAX = 5;
+
+/**
+ * The commit that a ref of a Git folder names, loose or packed; `undefined` when there is none.
+ *
+ * @see https://git-scm.com/docs/gitrepository-layout
+ */
+export async function readRef(gitdir: string, ref: string): Promise<string | undefined> {
+  let name = ref;
+  for (let step = 0; step < SYMBOLIC_STEPS_MAX; step += 1) {
+    // oxlint-disable-next-line no-await-in-loop -- a symbolic ref names the next one
+    const text = await readTextFile(join(gitdir, name));
+    const target = /^ref: (refs\/\S+)/.exec(text)?.[1];
+    if (target === undefined || target.split("/").includes("..")) {
+      const id = /^[0-9a-f]{40}(?=\s*$)/.exec(text)?.[0];
+      // oxlint-disable-next-line no-await-in-loop -- the last round
+      return id ?? (await readPackedRefs(gitdir)).get(name);
+    }
+    name = target;
+  }
+  return undefined;
+}
+
+/** The refs in a namespace such as `refs/tags/`, or the one ref with a full name. */
+export async function listLocalRefs(gitdir: string, prefix: string): Promise<readonly GitRef[]> {
+  const isNamespace = prefix.endsWith("/");
+  const refs = new Map<string, string>();
+  for (const name of isNamespace ? await listLooseRefs(gitdir, prefix) : [prefix]) {
+    const oid = await readRef(gitdir, name);
+    if (oid !== undefined) refs.set(name, oid);
+  }
+  // Read last: git pack-refs writes this file before it deletes the loose refs, so no ref is missed.
+  for (const [name, oid] of isNamespace ? await readPackedRefs(gitdir) : []) {
+    if (name.startsWith(prefix) && !refs.has(name)) refs.set(name, oid);
+  }
+  return [...refs].map(([ref, oid]) => ({ ref, oid }));
+}
+
+async function listLooseRefs(gitdir: string, namespace: string): Promise<readonly string[]> {
+  const folder = join(gitdir, namespace);
+  const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
+    throw new SourceError("forbidden", `${folder} cannot be read`, error);
+  });
+  const names = entries.map(async (entry) =>
+    entry.isDirectory()
+      ? await listLooseRefs(gitdir, `${namespace}${entry.name}/`)
+      : [namespace + entry.name],
+  );
+  return (await Promise.all(names)).flat().filter((name) => !name.endsWith(".lock"));
+}
+
+/** Ref name to commit, from the file `packed-refs`. */
+async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, string>> {
+  const text = await readTextFile(join(gitdir, "packed-refs"));
+  const rows = text.matchAll(/^([0-9a-f]{40}) (refs\/\S+)$/gm);
+  return new Map([...rows].map(([, id = "", name = ""]) => [name, id]));
+}
+
+/** Empty when there is no such file. */
+export async function readTextFile(path: string): Promise<string> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (error) {
+    switch (error instanceof Error && "code" in error ? error.code : "") {
+      case "ENOENT":
+      case "ENOTDIR":
+      case "EISDIR":
+        return "";
+      case "EACCES":
+      case "EPERM":
+        throw new SourceError("forbidden", `${path} cannot be read`, error);
+      default:
+        throw error;
+    }
+  }
+}
+
+/** A branch to be moved from the commit it is expected at. */
+interface RefUpdate {
+  readonly gitdir: string;
+  readonly ref: string;
+  /** `undefined`: the ref must not exist. */
+  readonly expected: string | undefined;
+  readonly value: string;
+}
+
+/**
+ * Moves a ref of a local repository as git does: `<ref>.lock` made exclusively, the ref read again under it, the new
+ * value written and renamed into place. `moved`: it is locked or no longer where it was expected.
+ *
+ * @throws {SourceError} `push-refused` when a branch of that name cannot be, because another one is a folder on its way.
+ * @see https://git-scm.com/docs/api-lockfile
+ */
+export async function updateRef(update: RefUpdate): Promise<"updated" | "moved"> {
+  await refusePackedConflict(update);
+  const path = join(update.gitdir, update.ref);
+  const lock = `${path}.lock`;
+  const file = await openLock(lock, update.ref);
+  if (file === undefined) return "moved";
+  try {
+    if ((await readRef(update.gitdir, update.ref)) !== update.expected) return "moved";
+    await file.writeFile(`${update.value}\n`);
+    await file.sync();
+    await rename(lock, path);
+    return "updated";
+  } catch (error) {
+    switch (codeOf(error)) {
+      case "EISDIR":
+      case "ENOTEMPTY":
+      case "EEXIST":
+        throw inTheWay(update.ref);
+      default:
+        throw error;
+    }
+  } finally {
+    await file.close();
+    // After the rename there is none; otherwise it is ours.
+    await rm(lock, { force: true });
+  }
+}
+
+async function openLock(lock: string, ref: string): Promise<FileHandle | undefined> {
+  try {
+    await mkdir(dirname(lock), { recursive: true });
+    return await open(lock, "wx");
+  } catch (error) {
+    switch (codeOf(error)) {
+      case "ENOENT":
+        // git removed the empty folder between our two calls.
+        return undefined;
+      case "EEXIST":
+        if (error instanceof Error && "syscall" in error && error.syscall === "open") {
+          return undefined;
+        }
+        throw inTheWay(ref);
+      case "ENOTDIR":
+        throw inTheWay(ref);
+      default:
+        throw error;
+    }
+  }
+}
+
+/** Loose refs collide as files and folders do; packed ones are lines and must be compared. */
+async function refusePackedConflict(update: RefUpdate): Promise<void> {
+  const packed = [...(await readPackedRefs(update.gitdir)).keys()];
+  const isTaken = packed.some(
+    (name) => name.startsWith(`${update.ref}/`) || update.ref.startsWith(`${name}/`),
+  );
+  if (isTaken) throw inTheWay(update.ref);
+}
+
+function inTheWay(ref: string): SourceError {
+  return new SourceError(
+    "push-refused",
+    `${ref} conflicts with an existing branch (Git cannot have both a and a/b); rename one of them`,
+  );
+}
+
+function codeOf(error: unknown): unknown {
+  return error instanceof Error && "code" in error ? error.code : undefined;
+}

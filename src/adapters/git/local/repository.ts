@@ -1,0 +1,169 @@
+import { basename } from "node:path";
+import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
+import type { SourceRef } from "../../../core/source/ref.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { Relation, SourcePort } from "../../../ports/source-port.ts";
+import { isUnmade } from "../example/repository.ts";
+import type { CommitVerifier } from "../signing/commit-verifier.ts";
+import { relateCommits } from "../store/ancestry.ts";
+import { CommitReader } from "../store/commit-reader.ts";
+import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { findRef, missingRef, peelRef } from "../store/refs.ts";
+import { findGitdir } from "./gitdir.ts";
+import { listLocalRefs } from "./ref-files.ts";
+import { RefWatcher } from "./ref-watcher.ts";
+
+/** What a local repository is made of. */
+interface LocalSource {
+  readonly folder: string;
+  readonly ref: SourceRef;
+  readonly verifier: CommitVerifier | undefined;
+  readonly path: string;
+  readonly clock: ClockPort;
+  /** The folder of manifests from which the first start of the agent makes this repository. */
+  readonly madeFrom?: string | undefined;
+}
+
+interface Opened {
+  readonly store: ObjectStore;
+  readonly reader: CommitReader;
+}
+
+/** A repository in a folder, bare or not, read in place: no clone, no work tree, no network. */
+export class LocalRepository implements SourcePort {
+  readonly #source: LocalSource;
+  #opened: Opened | undefined;
+  readonly #watchers = new Set<RefWatcher>();
+
+  constructor(source: LocalSource) {
+    this.#source = source;
+  }
+
+  async findTip(): Promise<string> {
+    const { ref, folder } = this.#source;
+    const { store } = await this.#open();
+    let tip = ref.commit;
+    if (tip === undefined) {
+      const list = listLocalRefs.bind(undefined, store.gitdir);
+      const found = await findRef(ref, list);
+      if (found === undefined) throw await missingRef(folder, ref, list);
+      tip = await this.#reading(undefined, async () => await peelRef(store, found));
+    }
+    if (ref.commit !== undefined || this.#source.verifier !== undefined) await this.readCommit(tip);
+    return tip;
+  }
+
+  async readTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.#reading(
+      commit,
+      async (reader) => await reader.readTree(commit, this.#source.path),
+    );
+  }
+
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.#reading(commit, async (reader) => await reader.readTree(commit, "."));
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return await this.#reading(undefined, async (reader) => await reader.readBytes(blob));
+  }
+
+  async readText(blob: string): Promise<string> {
+    return await this.#reading(undefined, async (reader) => await reader.readText(blob));
+  }
+
+  async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
+    return await this.#reading(commit, async (reader) => await reader.readCommit(commit));
+  }
+
+  async relate(commit: string, other: string): Promise<Relation> {
+    return await this.#reading(
+      undefined,
+      async (reader) =>
+        await relateCommits({ commit, other }, async (id) => await reader.readParents(id)),
+    );
+  }
+
+  watch(onChange: () => void): () => void {
+    const { folder, ref, clock } = this.#source;
+    const watcher = new RefWatcher({ folder, ref, clock, onChange });
+    this.#watchers.add(watcher);
+    return () => {
+      this.#watchers.delete(watcher);
+      watcher.stop();
+    };
+  }
+
+  async close(): Promise<void> {
+    for (const watcher of this.#watchers) watcher.stop();
+    this.#watchers.clear();
+  }
+
+  /** The folder may come into being, or be replaced, while we run: looked at again with each look for the tip. */
+  async #open(): Promise<Opened> {
+    const { folder, madeFrom } = this.#source;
+    if (madeFrom !== undefined && (await isUnmade({ repository: folder, manifests: madeFrom }))) {
+      throw new SourceError(
+        "not-found",
+        `there is no repository at ${folder} yet: npm start creates it from ${basename(madeFrom)}`,
+      );
+    }
+    const gitdir = await findGitdir(folder);
+    if (this.#opened?.store.gitdir !== gitdir) {
+      const store = new ObjectStore(gitdir);
+      this.#opened = { store, reader: new CommitReader(store) };
+    }
+    return this.#opened;
+  }
+
+  /** A `git gc` beside us moves objects between packs, so what was missing is looked for once more. */
+  async #reading<Result>(
+    commit: string | undefined,
+    work: (reader: CommitReader) => Promise<Result>,
+  ): Promise<Result> {
+    const { reader, store } = this.#opened ?? (await this.#open());
+    const { verifier } = this.#source;
+    async function attempt(): Promise<Result> {
+      if (commit !== undefined) await verifier?.verify(store, commit);
+      return await work(reader);
+    }
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof DamagedStoreError)) throw error;
+    }
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof DamagedStoreError)) throw error;
+      throw await this.#explain(error, commit);
+    }
+  }
+
+  async #explain(damage: DamagedStoreError, commit: string | undefined): Promise<SourceError> {
+    const { folder } = this.#source;
+    const { store } = await this.#open();
+    if (commit !== undefined && (await isMissing(store, commit))) {
+      return new SourceError(
+        "lost-commit",
+        `${folder}: commit ${commit} is not in the repository`,
+        damage,
+      );
+    }
+    return new SourceError(
+      "not-found",
+      `${folder}: ${damage.message}; run git fsck for details`,
+      damage,
+    );
+  }
+}
+
+async function isMissing(store: ObjectStore, commit: string): Promise<boolean> {
+  try {
+    return (await store.find(commit)) === undefined;
+  } catch (error) {
+    if (error instanceof DamagedStoreError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,81 @@
+import { type HttpClient, listServerRefs } from "isomorphic-git";
+import { SourceError } from "../../../core/source-error.ts";
+import { type GitRef, HEADS } from "../store/refs.ts";
+import { bodyFrom, bytesOf, libraryUrl } from "../transport/transport.ts";
+
+/** A remote repository, for questions about its refs. */
+interface Remote {
+  readonly url: string;
+  readonly http: HttpClient;
+}
+
+/** The tip of a branch of a remote repository, or `undefined` when it has no such branch. Two small requests. */
+export async function findRemoteTip(remote: Remote, branch: string): Promise<string | undefined> {
+  const refs = await listRemoteRefs(remote, `${HEADS}${branch}`);
+  return refs.find(({ ref }) => ref === `${HEADS}${branch}`)?.oid;
+}
+
+export async function listRemoteRefs(
+  remote: Remote,
+  prefix: string,
+  protocolVersion: 1 | 2 = 2,
+): Promise<readonly GitRef[]> {
+  const refs = await listServerRefs({
+    http: remote.http,
+    url: libraryUrl(remote.url),
+    prefix,
+    peelTags: true,
+    protocolVersion,
+  });
+  const strange = refs.find(({ oid }) => !/^[0-9a-f]{40}$/.test(oid));
+  if (strange !== undefined) {
+    // A SHA-256 repository has longer ids.
+    throw new SourceError(
+      "unsupported",
+      `${remote.url}: SHA-256 repositories are not supported; use a SHA-1 repository`,
+    );
+  }
+  return refs;
+}
+
+const LENGTH_DIGITS = 4;
+
+/**
+ * An HTTP client that tells isomorphic-git where HEAD points when the server does not. Without it the library gives up
+ * on every repository whose default branch does not exist.
+ */
+export function advertiseHead(client: HttpClient, branch: string): HttpClient {
+  return {
+    async request(asked) {
+      const response = await client.request(asked);
+      if (asked.method !== "GET" || response.body === undefined) return response;
+      return { ...response, body: bodyFrom([addHead(await bytesOf(response.body), branch)]) };
+    },
+  };
+}
+
+/**
+ * Adds the capability `symref=HEAD:…` to the first ref of an advertisement that has none. The first pkt-line names the
+ * service, a flush follows, the next line is the first ref with the capabilities.
+ *
+ * @see https://git-scm.com/docs/protocol-common#_pkt_line_format and https://git-scm.com/docs/protocol-capabilities
+ */
+function addHead(advertisement: Buffer, branch: string): Buffer {
+  const start = lengthAt(advertisement, 0) + LENGTH_DIGITS;
+  const end = start + lengthAt(advertisement, start);
+  const line = advertisement.toString("latin1", start + LENGTH_DIGITS, end);
+  if (!line.includes("\0") || line.includes(" symref=HEAD:")) return advertisement;
+  const target = Buffer.from(`refs/heads/${branch}`, "utf8").toString("latin1");
+  const longer = `${line.trimEnd()} symref=HEAD:${target}\n`;
+  const length = (longer.length + LENGTH_DIGITS).toString(16).padStart(LENGTH_DIGITS, "0");
+  return Buffer.concat([
+    advertisement.subarray(0, start),
+    Buffer.from(`${length}${longer}`, "latin1"),
+    advertisement.subarray(end),
+  ]);
+}
+
+function lengthAt(buffer: Buffer, at: number): number {
+  const length = Number.parseInt(buffer.toString("latin1", at, at + LENGTH_DIGITS), 16);
+  return Number.isNaN(length) ? 0 : length;
+}

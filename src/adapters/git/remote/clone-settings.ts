@@ -1,0 +1,91 @@
+import { createHash } from "node:crypto";
+import { join, resolve } from "node:path";
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { parseSshAddress } from "../../../core/source/address.ts";
+import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { TokenFile } from "../../files/token-file.ts";
+import { UndiciHttp } from "../transport/http-transport.ts";
+import { SshTransport } from "../transport/ssh-transport.ts";
+import type { Transport } from "../transport/transport.ts";
+import { RemoteClone } from "./clone.ts";
+import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
+
+/** What main hands in for a stack's repository. Nothing here reads the environment. */
+export interface RepositorySurroundings {
+  /** A folder for this stack alone: two stacks may read one repository, and each keeps its own clone. */
+  readonly workDir: string;
+  /** The folder of the config file; paths in the config are relative to it. */
+  readonly configFolder: string;
+  /** The value of the variable that `tokenEnv` names. */
+  readonly token: string | undefined;
+  readonly httpsProxy: string | undefined;
+  readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
+  /** The value of PATH. */
+  readonly searchPath: string;
+  /** Throws `SourceError` for an HTTP redirect that must not be followed. */
+  readonly checkRedirect?: (url: URL) => void;
+  readonly limits?: Partial<GitLimits>;
+}
+
+/** A clone of one branch, tag or commit of the source's repository; nothing is requested yet. */
+export function openRemoteClone(
+  source: SourceConfig,
+  at: { readonly url: string; readonly ref: SourceRef },
+  surroundings: RepositorySurroundings,
+): RemoteClone {
+  const { url, ref } = at;
+  const limits = { ...DEFAULT_GIT_LIMITS, ...surroundings.limits };
+  const transport = openTransport({ ...source, url }, surroundings, limits);
+  // All tags and commits share one clone, so that changing the pin leaves no old clone behind.
+  const key = followsBranch(ref) ? ref.branch : "";
+  const name = createHash("sha256").update(`${url}\0${key}`).digest("hex").slice(0, 20);
+  return new RemoteClone({
+    url,
+    ref,
+    gitdir: join(surroundings.workDir, "git", name),
+    transport,
+    limits,
+  });
+}
+
+function openTransport(
+  source: SourceConfig,
+  surroundings: RepositorySurroundings,
+  limits: GitLimits,
+): Transport {
+  const { configFolder, token, ...outside } = surroundings;
+  const shared = { ...outside, ...limits, url: source.url };
+  const address = parseSshAddress(source.url);
+  if (address !== undefined) {
+    return new SshTransport({
+      ...shared,
+      address,
+      keyFile: source.sshKeyFile && resolve(configFolder, source.sshKeyFile),
+      knownHostsFile: source.knownHostsFile && resolve(configFolder, source.knownHostsFile),
+    });
+  }
+  return new UndiciHttp({
+    ...shared,
+    username: source.username,
+    tokenEnv: source.tokenEnv,
+    readToken: tokenReader(source, configFolder, token),
+    caFile: source.caFile && resolve(configFolder, source.caFile),
+  });
+}
+
+function tokenReader(
+  source: SourceConfig,
+  configFolder: string,
+  token: string | undefined,
+): (() => Promise<string>) | undefined {
+  if (source.tokenFile !== undefined) {
+    const file = new TokenFile(resolve(configFolder, source.tokenFile));
+    return async () => await file.read();
+  }
+  const trimmed = token?.trim();
+  return trimmed === undefined || trimmed === ""
+    ? undefined
+    : async () => await Promise.resolve(trimmed);
+}

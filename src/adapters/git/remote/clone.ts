@@ -1,0 +1,403 @@
+import { randomUUID } from "node:crypto";
+import { mkdir, rename, rm } from "node:fs/promises";
+import { addRemote, init } from "isomorphic-git";
+import pLimit from "p-limit";
+import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { translateFileError } from "../../files/translate-file-error.ts";
+import { atomicFs } from "../store/atomic-fs.ts";
+import {
+  countPacks,
+  isInitialized,
+  largestPackBytes,
+  removeAbandoned,
+} from "../store/clone-folder.ts";
+import { holdsCommit } from "../store/commit-format.ts";
+import type { WrittenCommit } from "../store/commit-writer.ts";
+import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { findRef, type GitRef, HEADS, missingRef, peelRef, TAGS } from "../store/refs.ts";
+import { libraryUrl, type Transport } from "../transport/transport.ts";
+import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
+import { fetchIfThere, translateGitError } from "./errors.ts";
+import type { GitLimits } from "./limits.ts";
+import { type PushOutcome, pushCommit } from "./push.ts";
+
+const REMOTE = "origin";
+/** The library never repacks, and each look-up asks every pack: after so many a new clone is cheaper. */
+const PACKS_MAX = 256;
+/** Each push leaves a handful of loose objects. */
+const PUSHES_MAX = 500;
+/** Commits to fetch of the branch when one is wanted that the server does not hand out by its id. */
+const DEEPENINGS: readonly number[] = [50, 500, 5_000];
+/** This much history is always worth fetching, however small the clone is. */
+const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
+
+/** One branch, tag or commit of a remote repository, and where its clone lives. */
+interface Remote {
+  readonly url: string;
+  readonly ref: SourceRef;
+  readonly gitdir: string;
+  readonly transport: Transport;
+  readonly limits: GitLimits;
+}
+
+/**
+ * A bare, shallow clone. One network operation at a time. What the clone holds can be lost at any time
+ * (it is removed and made anew when damaged), so nothing but the remote is the truth.
+ */
+export class RemoteClone {
+  readonly store: ObjectStore;
+  readonly #remote: Remote;
+  readonly #queue = pLimit(1);
+  /** Counts the clones made, so that two readers of one damaged clone make one new. */
+  #generation = 0;
+  #deepestFetch = 0;
+  #pushes = 0;
+  /** A tag has no tracking ref, so this tells the server what the clone already has. */
+  #lastTip: string | undefined;
+
+  constructor(remote: Remote) {
+    this.#remote = remote;
+    this.store = new ObjectStore(remote.gitdir);
+  }
+
+  /** The selected commit, fetched unless it is already here; `undefined` when the remote has no such branch or tag. */
+  async findTip(): Promise<string | undefined> {
+    const { ref } = this.#remote;
+    if (ref.commit !== undefined) {
+      await this.reading(this.fetchCommit.bind(this, ref.commit));
+      return ref.commit;
+    }
+    return await this.#exclusively(async () => {
+      const found = await this.#findRef();
+      if (found === undefined) return undefined;
+      const tip = await this.#heldCommitOf(found);
+      this.#lastTip =
+        tip !== undefined && this.#pushes <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
+      return this.#lastTip;
+    });
+  }
+
+  async describeMissingRef(): Promise<SourceError> {
+    const { url, ref } = this.#remote;
+    // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
+    return await this.#exclusively(async () =>
+      missingRef(url, ref, async (prefix) => listRemoteRefs(this.#refsRemote(), prefix, 1)),
+    );
+  }
+
+  /**
+   * Runs a piece of reading; on damage makes a new clone and runs it once more.
+   *
+   * @throws {SourceError} `unreachable` when the new clone is damaged too.
+   */
+  async reading<Result>(work: () => Promise<Result>): Promise<Result> {
+    const generation = this.#generation;
+    const { gitdir } = this.#remote;
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
+    }
+    await this.#exclusively(async () => {
+      if (this.#generation === generation) await this.#repair();
+    });
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
+      throw new SourceError(
+        "unreachable",
+        `${this.#remote.url}: a fresh clone is incomplete: ${error.message}`,
+        error,
+      );
+    }
+  }
+
+  /** Fetches a commit that is not here. Throws `lost-commit`. */
+  async fetchCommit(commit: string): Promise<void> {
+    await this.#exclusively(async () => await this.#fetchCommit(commit));
+  }
+
+  /** Fetches more history. False when that was done before, or the history is too large. */
+  async deepen(): Promise<boolean> {
+    return await this.#exclusively(async () => {
+      const depth = DEEPENINGS[1] ?? 0;
+      const found = this.#deepestFetch < depth ? await this.#findRef() : undefined;
+      if (found === undefined) return false;
+      try {
+        await this.#deepenTo(found.ref, depth, await this.#historyBytesMax());
+        return true;
+      } catch (error) {
+        if (isTooLarge(error)) return false;
+        throw error;
+      }
+    });
+  }
+
+  /** Where another branch is; nothing of it is fetched. */
+  async findTipOf(branch: string): Promise<string | undefined> {
+    return await this.#exclusively(async () => await findRemoteTip(this.#refsRemote(), branch));
+  }
+
+  /** Fetches a commit by its id. False when the server does not hand it out. */
+  async tryFetch(commit: string): Promise<boolean> {
+    return await this.#exclusively(async () => {
+      if (!(await this.#holds(commit))) await this.#fetchById(commit);
+      return await this.#holds(commit);
+    });
+  }
+
+  /** Pushes a commit of this clone, whose parent the remote has, to the clone's branch or another one. */
+  async push(push: {
+    readonly commit: WrittenCommit;
+    readonly expected: string | undefined;
+    readonly branch?: string;
+  }): Promise<PushOutcome> {
+    const { url, ref, gitdir, transport, limits } = this.#remote;
+    return await this.#exclusively(async () => {
+      this.#pushes += 1;
+      const budget = { responseBytesMax: limits.refsBytesMax, timeoutMs: limits.shortTimeoutMs };
+      return await pushCommit({
+        url,
+        branch: ref.branch,
+        ...push,
+        gitdir,
+        cache: this.store.cache,
+        http: transport.client(budget),
+        mask: (text) => transport.mask(text),
+      });
+    });
+  }
+
+  /** An empty clone to make the first commit of a branch in, when there is none. */
+  async prepare(): Promise<void> {
+    await this.#exclusively(async () => {
+      const { gitdir } = this.#remote;
+      if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#remote.transport.close();
+  }
+
+  async #exclusively<Result>(work: () => Promise<Result>): Promise<Result> {
+    return await this.#queue(async () => {
+      try {
+        return await work();
+      } catch (error) {
+        throw translateGitError(translateFileError(error, this.#remote.gitdir), this.#seen());
+      } finally {
+        await this.#remote.transport.release?.();
+      }
+    });
+  }
+
+  async #findRef(): Promise<GitRef | undefined> {
+    return await findRef(this.#remote.ref, async (prefix) =>
+      listRemoteRefs(this.#refsRemote(), prefix),
+    );
+  }
+
+  async #heldCommitOf(ref: GitRef): Promise<string | undefined> {
+    try {
+      const commit = ref.peeled ?? (await peelRef(this.store, ref));
+      return (await holdsCommit(this.store, commit)) ? commit : undefined;
+    } catch (error) {
+      if (error instanceof DamagedStoreError) return undefined;
+      throw error;
+    }
+  }
+
+  async #fetchTip(remoteRef: string): Promise<string> {
+    const { gitdir, limits } = this.#remote;
+    const packs = await countPacks(gitdir);
+    if (packs === 0 || packs > PACKS_MAX || this.#pushes > PUSHES_MAX) {
+      return await this.#cloneAnew(remoteRef);
+    }
+    try {
+      // With a depth the server sends the whole snapshot, so it is used only when there is no commit to build on.
+      const extent =
+        remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
+          ? { bytesMax: await this.#historyBytesMax() }
+          : { bytesMax: limits.cloneBytesMax, depth: 1 };
+      const fetched = await this.#fetch({ remoteRef, ...extent });
+      const tip = fetched && (await this.#heldCommitOf(fetched));
+      if (tip !== undefined) return tip;
+    } catch (error) {
+      if (!isTooLarge(error) && !(error instanceof DamagedStoreError)) throw error;
+    }
+    return await this.#cloneAnew(remoteRef);
+  }
+
+  /**
+   * Merging a branch that began before the shallow clone makes the server send all older history. That download is
+   * abandoned once it costs clearly more than a new clone.
+   */
+  async #historyBytesMax(): Promise<number> {
+    const { gitdir, limits } = this.#remote;
+    return Math.min(limits.fetchBytesMax, HISTORY_BYTES_MIN + (await largestPackBytes(gitdir)));
+  }
+
+  /** Not every server serves a commit by SHA, so refs that point to it and the history of our ref are tried next. */
+  async #fetchCommit(commit: string): Promise<void> {
+    const { url, gitdir, limits } = this.#remote;
+    const bytesMax = limits.cloneBytesMax;
+    if (await this.#holds(commit)) return;
+    if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
+    await this.#fetchById(commit);
+    if (await this.#holds(commit)) return;
+    const tag = (await listRemoteRefs(this.#refsRemote(), TAGS)).find(
+      ({ peeled }) => peeled === commit,
+    );
+    if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
+    if (await this.#holds(commit)) return;
+    const found = await this.#findRef();
+    if (found !== undefined) {
+      // The commit may have been pushed since the last search.
+      if ((await this.#heldCommitOf(found)) === undefined) this.#deepestFetch = 0;
+      for (const depth of DEEPENINGS) {
+        await this.#deepenTo(found.ref, depth, bytesMax);
+        if (await this.#holds(commit)) return;
+      }
+    }
+    const searched =
+      found === undefined ? "" : ` or in the last ${this.#deepestFetch} commits of ${found.ref}`;
+    throw new SourceError(
+      "lost-commit",
+      `${url}: commit ${commit} was not found by its SHA${searched}`,
+    );
+  }
+
+  /** Replaces a damaged clone. */
+  async #repair(): Promise<void> {
+    const { ref, gitdir } = this.#remote;
+    if (followsBranch(ref) && ref.mayBeTag !== true) {
+      await this.#cloneAnew(HEADS + ref.branch);
+      return;
+    }
+    await rm(gitdir, { recursive: true, force: true });
+    await this.#initialize(gitdir);
+    this.#reset();
+    const tip = ref.commit ?? this.#lastTip;
+    if (tip !== undefined) await this.#fetchCommit(tip);
+  }
+
+  #reset(): void {
+    this.store.dropCache();
+    this.#generation += 1;
+    this.#deepestFetch = 1;
+    this.#pushes = 0;
+  }
+
+  /** Clones beside the old clone and swaps, so that a crash leaves one or the other. */
+  async #cloneAnew(remoteRef: string): Promise<string> {
+    const { gitdir, limits, url } = this.#remote;
+    await removeAbandoned(gitdir);
+    const fresh = `${gitdir}.new-${randomUUID()}`;
+    try {
+      await this.#initialize(fresh);
+      const fetched = await this.#fetch({
+        gitdir: fresh,
+        remoteRef,
+        depth: 1,
+        bytesMax: limits.cloneBytesMax,
+      });
+      const store = new ObjectStore(fresh);
+      const tip = fetched && (await peelRef(store, fetched));
+      if (tip === undefined || !(await holdsCommit(store, tip))) {
+        throw new SourceError("unreachable", `${url}: the server sent an incomplete pack`);
+      }
+      await rm(gitdir, { recursive: true, force: true });
+      await rename(fresh, gitdir);
+      this.#reset();
+      return tip;
+    } finally {
+      await rm(fresh, { recursive: true, force: true });
+    }
+  }
+
+  async #initialize(gitdir: string): Promise<void> {
+    await mkdir(gitdir, { recursive: true });
+    await init({ fs: atomicFs, gitdir, bare: true });
+    await addRemote({ fs: atomicFs, gitdir, remote: REMOTE, url: this.#remote.url, force: true });
+  }
+
+  /** Servers that refuse ids answer in many ways; the deepening that follows tells a refusal from an outage. */
+  async #fetchById(commit: string): Promise<void> {
+    try {
+      await this.#fetch({
+        remoteRef: commit,
+        depth: 1,
+        bytesMax: this.#remote.limits.cloneBytesMax,
+      });
+    } catch (error) {
+      const known = translateGitError(error, this.#seen());
+      if (!(known instanceof SourceError) || known.code !== "unreachable") throw error;
+    }
+  }
+
+  async #deepenTo(remoteRef: string, depth: number, bytesMax: number): Promise<void> {
+    if (this.#deepestFetch >= depth) return;
+    await this.#fetch({ remoteRef, depth, bytesMax });
+    this.#deepestFetch = depth;
+  }
+
+  /** The ref that was fetched. A ref that the server does not hand out fetches nothing, without an error. */
+  async #fetch(wish: {
+    readonly gitdir?: string;
+    readonly remoteRef: string;
+    readonly depth?: number;
+    readonly bytesMax: number;
+  }): Promise<GitRef | undefined> {
+    const { url, ref, transport, limits } = this.#remote;
+    const { branch } = ref;
+    const { gitdir = this.#remote.gitdir, remoteRef, depth } = wish;
+    const budget = { responseBytesMax: wish.bytesMax, timeoutMs: limits.packTimeoutMs };
+    const fetched = await fetchIfThere({
+      fs: atomicFs,
+      gitdir,
+      cache: gitdir === this.#remote.gitdir ? this.store.cache : {},
+      http: advertiseHead(transport.client(budget), branch),
+      url: libraryUrl(url),
+      remote: REMOTE,
+      // The tracking ref tells the server what is here already; a short name would not be found.
+      ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
+      remoteRef,
+      singleBranch: true,
+      tags: false,
+      ...(depth === undefined ? {} : { depth }),
+    });
+    const oid = fetched?.fetchHead ?? undefined;
+    return oid === undefined ? undefined : { ref: remoteRef, oid };
+  }
+
+  async #holds(commit: string): Promise<boolean> {
+    try {
+      return await holdsCommit(this.store, commit);
+    } catch (error) {
+      if (error instanceof DamagedStoreError) return false;
+      throw error;
+    }
+  }
+
+  #seen(): Parameters<typeof translateGitError>[1] {
+    return { url: this.#remote.url, mask: (text) => this.#remote.transport.mask(text) };
+  }
+
+  #refsRemote(): Parameters<typeof findRemoteTip>[0] {
+    const { url, transport, limits } = this.#remote;
+    return {
+      url,
+      http: transport.client({
+        responseBytesMax: limits.refsBytesMax,
+        timeoutMs: limits.shortTimeoutMs,
+      }),
+    };
+  }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof SourceError && error.code === "too-large";
+}

@@ -1,0 +1,55 @@
+import { Errors, type FetchResult, fetch as fetchPack } from "isomorphic-git";
+import { SourceError } from "../../../core/source-error.ts";
+import { DamagedStoreError } from "../store/object-store.ts";
+
+const TEXT_MAX = 500;
+const NOT_GIT = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
+const DAMAGE = [Errors.InternalError, Errors.NotFoundError];
+
+/**
+ * What isomorphic-git reports about a remote, as a refusal; anything unknown comes back as it is.
+ *
+ * @param mask Takes credentials out of a text; servers sometimes send them back.
+ */
+export function translateGitError(
+  error: unknown,
+  remote: { readonly url: string; readonly mask: (text: string) => string },
+): unknown {
+  if (error instanceof SourceError || !(error instanceof Error)) return error;
+  const said = remote.mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
+  if (NOT_GIT.some((kind) => error instanceof kind)) {
+    return new SourceError(
+      "not-found",
+      `${remote.url}: the response is not from a Git server; check source.url: ${said}`,
+    );
+  }
+  if (error instanceof Errors.RemoteCapabilityError) {
+    return new SourceError(
+      "unsupported",
+      `${remote.url}: the server does not support shallow clones`,
+    );
+  }
+  if (DAMAGE.some((kind) => error instanceof kind)) {
+    return new DamagedStoreError(said, { cause: error });
+  }
+  // The library makes a plain Error of what the server says before it breaks off (side band 3).
+  if (error.constructor === Error && !("syscall" in error)) {
+    return new SourceError(
+      "unreachable",
+      `${remote.url}: the server aborted the transfer: ${said}`,
+    );
+  }
+  return error;
+}
+
+/** `undefined` when the remote has no such ref (any more). */
+export async function fetchIfThere(
+  wish: Parameters<typeof fetchPack>[0],
+): Promise<FetchResult | undefined> {
+  try {
+    return await fetchPack(wish);
+  } catch (error) {
+    if (error instanceof Errors.NotFoundError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,63 @@
+import { resolve } from "node:path";
+import { isLoopback } from "../../../core/config/loopback.ts";
+import { isSshUrl, parseSshAddress } from "../../../core/source/address.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { maskCredentials } from "../../http/credential-mask.ts";
+
+/** Where a repository is: on an HTTPS or SSH server, or in a folder of this machine. */
+type RepositoryLocation =
+  | { readonly kind: "remote"; readonly url: string }
+  | { readonly kind: "folder"; readonly path: string };
+
+/**
+ * Decides where `source.url` points; folders are relative to `baseFolder`. Plain http is taken on loopback only.
+ *
+ * @throws {SourceError} `unsupported`, with what to write instead, for git:// and URLs with credentials.
+ */
+export function locateRepository(url: string, baseFolder: string): RepositoryLocation {
+  const shown = maskCredentials(url);
+  const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase();
+  if (isSshUrl(url)) {
+    if (parseSshAddress(url) !== undefined) return { kind: "remote", url };
+    throw new SourceError(
+      "unsupported",
+      "invalid SSH URL; use git@host:path or ssh://git@host:port/path",
+    );
+  }
+  if (scheme === undefined) return { kind: "folder", path: resolve(baseFolder, url) };
+  switch (scheme) {
+    case "https":
+    case "http":
+      return { kind: "remote", url: checkedUrl(url, shown) };
+    default:
+      throw new SourceError(
+        "unsupported",
+        `${shown}: ${scheme}:// is not supported; use an HTTPS or SSH URL, or a local path`,
+      );
+  }
+}
+
+function checkedUrl(written: string, shown: string): string {
+  if (!URL.canParse(written)) throw new SourceError("unsupported", `${shown}: invalid URL`);
+  const url = new URL(written);
+  // A password with a slash in it makes a URL without a user: any @ is taken for credentials (in a path it is %40).
+  if (written.includes("@")) {
+    throw new SourceError(
+      "unsupported",
+      `${shown}: credentials are not allowed in the URL; use source.username and source.tokenFile`,
+    );
+  }
+  if (url.protocol === "http:" && !isLoopback(url.hostname)) {
+    throw new SourceError(
+      "unsupported",
+      `${shown}: plain HTTP is only allowed on loopback; use https://`,
+    );
+  }
+  if (url.search !== "" || url.hash !== "") {
+    throw new SourceError(
+      "unsupported",
+      `${shown}: a repository URL cannot have a query or fragment`,
+    );
+  }
+  return url.href.replace(/\/+$/, "");
+}

@@ -1,0 +1,181 @@
+import { Buffer } from "node:buffer";
+import { type HttpClient, packObjects } from "isomorphic-git";
+import { SourceError } from "../../../core/source-error.ts";
+import { atomicFs } from "../store/atomic-fs.ts";
+import type { WrittenCommit } from "../store/commit-writer.ts";
+import {
+  PKT_FLUSH,
+  type PktLine,
+  parsePktLines,
+  renderPktLine,
+  textOfPkt,
+} from "../transport/pkt-line.ts";
+import { bodyFrom, bytesOf } from "../transport/transport.ts";
+import { findRemoteTip } from "./advertised-refs.ts";
+
+/** `behind`: the branch is not where it was expected; look again and commit again. */
+export type PushOutcome = "pushed" | "behind";
+
+const TEXT_MAX = 500;
+
+interface PushRequest {
+  readonly url: string;
+  readonly http: HttpClient;
+  readonly mask: (text: string) => string;
+  readonly gitdir: string;
+  readonly cache: object;
+  readonly branch: string;
+  readonly commit: WrittenCommit;
+  /** Where the branch is expected; `undefined`: not there yet. */
+  readonly expected: string | undefined;
+}
+
+/**
+ * Pushes one commit, and of its objects those that were made for it: its parent is on the server. A branch that is not
+ * where it is expected is never moved. Whether a refusal is a lost race or a rule of the server is decided by
+ * looking where the branch is now, not by the server's words.
+ *
+ * @throws {SourceError} `push-refused` with what the server said.
+ */
+export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
+  const { gitdir, cache, branch, expected } = request;
+  const { commit, made } = request.commit;
+  const ref = `refs/heads/${branch}`;
+  const before = await findPushedRef(request, ref);
+  if (before !== expected) return before === commit ? "pushed" : "behind";
+  const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...made] });
+  if (packfile === undefined) throw new Error("the library made no pack");
+  const answer = await updateRemoteRef(request, { ref, expected, commit, pack: packfile });
+  if (answer.kind === "pushed") return "pushed";
+  const tip = await findRemoteTip(request, branch);
+  if (tip === commit) return "pushed";
+  if (tip !== expected) return "behind";
+  const words = request.mask(answer.words.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
+  throw new SourceError(
+    "push-refused",
+    `${request.url}: the server rejected the push to ${branch}: ${words.replace(/[.\s]+$/, "")}; ${advisePush(words)}`,
+  );
+}
+
+/** A repository to push to. */
+interface PushTarget {
+  readonly url: string;
+  readonly http: HttpClient;
+}
+
+/** One branch moves from where it is expected to a commit that the pack brings. */
+interface RefUpdate {
+  readonly ref: string;
+  /** 40 hex digits; `undefined`: there is no such branch. */
+  readonly expected: string | undefined;
+  readonly commit: string;
+  /** All objects of the commit that the server does not have. */
+  readonly pack: Uint8Array;
+}
+
+/** What the server made of it; `words` are the server's own, of its hooks as well. */
+type PushAnswer =
+  | { readonly kind: "pushed" }
+  | { readonly kind: "refused"; readonly words: string };
+
+const SERVICE = "git-receive-pack";
+const NO_COMMIT = "0".repeat(40);
+const CAPABILITIES = "report-status side-band-64k agent=lockstep";
+
+/**
+ * Where a branch is for somebody who may push to it, by the server's word of this moment; `undefined`: there is none.
+ *
+ * @throws {SourceError} `unreachable` when the answer is not Git's.
+ * @see https://git-scm.com/docs/http-protocol#_smart_server_response
+ */
+async function findPushedRef(target: PushTarget, ref: string): Promise<string | undefined> {
+  const { url, http } = target;
+  const answer = await http.request({
+    url: `${url}/info/refs?service=${SERVICE}`,
+    method: "GET",
+    headers: {},
+  });
+  const lines = parsePktLines(await bytesOf(answer.body)) ?? [];
+  const [first] = lines;
+  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`) throw notGit(url);
+  const refs = lines.slice(1).map((line) => textOfPkt(line).split("\0")[0] ?? "");
+  return refs.find((line) => line.slice(NO_COMMIT.length + 1) === ref)?.slice(0, NO_COMMIT.length);
+}
+
+/**
+ * Sends one pack and moves one branch. The server compares where the branch is with `expected`, as it moves it: what others
+ * pushed meanwhile is never lost, also when the commit is no descendant of it.
+ *
+ * @throws {SourceError} `unreachable` when the answer is not Git's.
+ * @see https://git-scm.com/docs/pack-protocol#_pushing_data_to_a_server
+ */
+async function updateRemoteRef(
+  { url, http }: PushTarget,
+  { ref, expected, commit, pack }: RefUpdate,
+): Promise<PushAnswer> {
+  const command = `${expected ?? NO_COMMIT} ${commit} ${ref}\0${CAPABILITIES}`;
+  const answer = await http.request({
+    url: `${url}/${SERVICE}`,
+    method: "POST",
+    headers: {
+      "content-type": `application/x-${SERVICE}-request`,
+      accept: `application/x-${SERVICE}-result`,
+    },
+    body: bodyFrom([renderPktLine(command), PKT_FLUSH, pack]),
+  });
+  const lines = parsePktLines(await bytesOf(answer.body));
+  if (lines === undefined) throw notGit(url);
+  const { report, said } = splitBands(lines);
+  const status = parsePktLines(report)?.map(textOfPkt) ?? [];
+  if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return { kind: "pushed" };
+  const refusals = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
+  return { kind: "refused", words: [...refusals, said].join(" ") };
+}
+
+/**
+ * Band 1 holds the report of what was done, the others what the server and its hooks say to people, cut anywhere.
+ *
+ * @see https://git-scm.com/docs/pack-protocol#_packfile_data
+ */
+function splitBands(lines: readonly PktLine[]): { report: Buffer; said: string } {
+  const report: Buffer[] = [];
+  const said: Buffer[] = [];
+  for (const line of lines) {
+    if (line.kind === "flush") continue;
+    const data = line.data.subarray(1);
+    if (line.data[0] === 1) report.push(data);
+    else said.push(data);
+  }
+  return { report: Buffer.concat(report), said: Buffer.concat(said).toString("utf8") };
+}
+
+function notGit(url: string): SourceError {
+  return new SourceError(
+    "unreachable",
+    `${url}: invalid response to a push; check that source.url is a Git repository`,
+  );
+}
+
+/** What helps, by the words with which a server refuses a push; the first that fits counts. */
+const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
+  {
+    words: /verified signature|unsigned|not signed|must be (?:gpg |ssh )?signed/i,
+    advice: "sign the commits with reports.signingKeyFile",
+  },
+  {
+    words: /(?:committer|author)\b.{0,60}\be-?mail|e-?mail\b.{0,60}\b(?:committer|author)/i,
+    advice: "set reports.author to a committer that the server accepts",
+  },
+  {
+    words: /non-fast-forward|force[- ]push/i,
+    advice:
+      "allow the account to force-push to that branch, because the pull request branch is rewritten",
+  },
+];
+
+const ANY = "allow the account to push to that branch";
+
+/** What a person can do about a push that a rule or a hook of the server refused. */
+function advisePush(words: string): string {
+  return ADVICE.find((each) => each.words.test(words))?.advice ?? ANY;
+}

@@ -1,0 +1,71 @@
+import { resolve } from "node:path";
+import type { SourceConfig } from "../../core/config/agent-config.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { FolderSource } from "../files/folder-source.ts";
+import { layFolderOver } from "../files/lay-folder-over.ts";
+import { LocalRepository } from "./local/repository.ts";
+import { openRemoteClone, type RepositorySurroundings } from "./remote/clone-settings.ts";
+import { locateRepository } from "./remote/location.ts";
+import { RemoteRepository } from "./remote/repository.ts";
+import { CommitVerifier } from "./signing/commit-verifier.ts";
+
+/**
+ * The source that the config names: a remote repository or a folder. Nothing is read or requested yet.
+ *
+ * @param surroundings `madeFrom` is the folder
+ * from which the first start makes the repository, when it is the example.
+ * @throws {SourceError} `unsupported` for URLs that are not read.
+ */
+export function openSource(
+  config: SourceConfig,
+  surroundings: RepositorySurroundings & {
+    readonly clock: ClockPort;
+    readonly madeFrom?: string | undefined;
+  },
+): SourcePort {
+  const { workDir, configFolder, searchPath, clock } = surroundings;
+  const { path, verify } = config;
+  const verifier =
+    verify &&
+    new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
+  const location = locateRepository(config.url, configFolder);
+  switch (location.kind) {
+    case "folder":
+      return new LocalRepository({
+        folder: location.path,
+        ref: config,
+        verifier,
+        path,
+        clock,
+        madeFrom: surroundings.madeFrom,
+      });
+    case "remote": {
+      const clone = openRemoteClone(config, { url: location.url, ref: config }, surroundings);
+      return new RemoteRepository({ clone, verifier, path });
+    }
+  }
+}
+
+const COMMIT = /^[0-9a-f]{40}$/;
+
+/**
+ * The source that the config names, with another branch, tag or commit of it, or a folder, in place of the branch's tip: for
+ * plans of what is not merged yet. Nothing is read or requested yet.
+ *
+ * @throws {SourceError} `unsupported` for URLs that are not read.
+ */
+export function openPreviewed(
+  config: SourceConfig,
+  surroundings: Parameters<typeof openSource>[1],
+  preview: { readonly ref?: string; readonly folder?: string },
+): SourcePort {
+  const { ref, folder } = preview;
+  if (folder !== undefined) {
+    return layFolderOver(openSource(config, surroundings), new FolderSource(folder, config.path));
+  }
+  if (ref === undefined) return openSource(config, surroundings);
+  if (COMMIT.test(ref)) return openSource({ ...config, commit: ref }, surroundings);
+  const unpinned = { tag: undefined, semver: undefined, commit: undefined };
+  return openSource({ ...config, ...unpinned, branch: ref, mayBeTag: true }, surroundings);
+}

@@ -1,0 +1,92 @@
+import { LRUCache } from "lru-cache";
+import { plainFolder } from "../../../core/manifest/folder-path.ts";
+import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import { checkFileSize, editableText } from "../../files/file-content.ts";
+import { type GitCommit, parseGitCommit } from "./commit-format.ts";
+import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
+import { TreeReader } from "./tree-reader.ts";
+
+/** Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` where an object should be and is not. */
+export class CommitReader {
+  readonly #store: ObjectStore;
+  readonly #trees: TreeReader;
+  readonly #blobs: BlobReader;
+
+  constructor(store: ObjectStore) {
+    this.#store = store;
+    this.#trees = new TreeReader(store);
+    this.#blobs = new BlobReader(store);
+  }
+
+  /** `undefined` when the store does not hold the commit. */
+  async findCommit(id: string): Promise<GitCommit | undefined> {
+    const found = await this.#store.find(id);
+    if (found === undefined) return undefined;
+    const commit = found.type === "commit" ? parseGitCommit(found.bytes) : undefined;
+    if (commit === undefined) throw new DamagedStoreError(`${id} is not a commit`);
+    return commit;
+  }
+
+  async readCommit(id: string): Promise<GitCommit> {
+    const commit = await this.findCommit(id);
+    if (commit === undefined) {
+      throw new DamagedStoreError(`commit ${id} is missing in ${this.#store.gitdir}`);
+    }
+    return commit;
+  }
+
+  /** The entries at or below `path`. Throws `not-found` when the commit has no such path. */
+  async readTree(id: string, path: string): Promise<readonly TreeEntry[]> {
+    const { tree } = await this.readCommit(id);
+    const found = await this.#trees.find(tree, path);
+    if (found === undefined) {
+      throw new SourceError(
+        "not-found",
+        `commit ${id} has no folder or file ${path}: check source.path of the stack`,
+      );
+    }
+    const { kind, oid } = found;
+    const at = { oid, path: plainFolder(path) };
+    return kind === "folder" ? await this.#trees.list(at) : [{ ...at, kind }];
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return await this.#blobs.readBytes(blob);
+  }
+
+  async readText(blob: string): Promise<string> {
+    return editableText(await this.#blobs.readBytes(blob));
+  }
+
+  async readParents(id: string): Promise<readonly string[] | undefined> {
+    return (await this.findCommit(id))?.parents;
+  }
+}
+
+const CACHED_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Reads blobs, the recent ones from memory. */
+class BlobReader {
+  readonly #store: ObjectStore;
+  readonly #recent = new LRUCache<string, Uint8Array>({
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: (bytes) => bytes.length + 1,
+  });
+
+  constructor(store: ObjectStore) {
+    this.#store = store;
+  }
+
+  /** @throws {SourceError} `too-large` over 128 MiB. */
+  async readBytes(blob: string): Promise<Uint8Array> {
+    const known = this.#recent.get(blob);
+    if (known !== undefined) return known;
+    const stored = await this.#store.read(blob, "blob");
+    checkFileSize(stored.length);
+    // Copied, because a view would keep its whole backing buffer in the cache.
+    const bytes = new Uint8Array(stored);
+    this.#recent.set(blob, bytes);
+    return bytes;
+  }
+}

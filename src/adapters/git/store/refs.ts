@@ -1,0 +1,73 @@
+import { highestTag, type SourceRef } from "../../../core/source/ref.ts";
+import { SourceError } from "../../../core/source-error.ts";
+import type { ObjectStore } from "./object-store.ts";
+
+export const HEADS = "refs/heads/";
+export const TAGS = "refs/tags/";
+const NAMES_SHOWN_MAX = 10;
+const NESTED_TAGS_MAX = 10;
+
+export interface GitRef {
+  /** The full name, such as `refs/tags/v1.0.0`. */
+  readonly ref: string;
+  readonly oid: string;
+  /** The commit of an annotated tag, if the server named it. */
+  readonly peeled?: string | undefined;
+}
+
+/** Takes a full ref name or a namespace ending in `/`. It may return other refs with the same prefix. */
+type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
+
+/** The branch or tag that a source selects, if it exists. `commit` is not a ref and is left to the caller. */
+export async function findRef(wanted: SourceRef, list: ListRefs): Promise<GitRef | undefined> {
+  async function named(name: string): Promise<GitRef | undefined> {
+    return (await list(name)).find(({ ref }) => ref === name);
+  }
+  if (wanted.tag !== undefined) return await named(TAGS + wanted.tag);
+  if (wanted.semver !== undefined) {
+    const tags = (await list(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
+    const highest = highestTag(
+      tags.map(({ ref }) => ref.slice(TAGS.length)),
+      wanted.semver,
+    );
+    return tags.find(({ ref }) => ref.slice(TAGS.length) === highest);
+  }
+  const branch = await named(HEADS + wanted.branch);
+  return branch ?? (wanted.mayBeTag === true ? await named(TAGS + wanted.branch) : undefined);
+}
+
+/** The error for a ref that `findRef` did not find. It lists some that exist. */
+export async function missingRef(
+  where: string,
+  wanted: SourceRef,
+  list: ListRefs,
+): Promise<SourceError> {
+  const { branch, tag, semver } = wanted;
+  const namespace = (tag ?? semver) === undefined ? HEADS : TAGS;
+  const names = (await list(namespace)).map(({ ref }) => ref.slice(namespace.length)).toSorted();
+  const more = names.length > NAMES_SHOWN_MAX ? `, and ${names.length - NAMES_SHOWN_MAX} more` : "";
+  const shown = names.slice(0, NAMES_SHOWN_MAX).join(", ") + more;
+  if (namespace === TAGS) {
+    const cause = tag === undefined ? `no tag matches ${semver}` : `tag ${tag} not found`;
+    return new SourceError("no-such-tag", `${where}: ${cause}; existing tags: ${shown || "none"}`);
+  }
+  return new SourceError(
+    "no-such-branch",
+    names.length === 0
+      ? `${where}: the repository is empty; push a commit to branch ${branch}`
+      : `${where}: branch ${branch} not found; existing branches: ${shown}`,
+  );
+}
+
+/** Follows annotated tags to their commit. An object that is not in the store is returned as it is. */
+export async function peelRef(store: ObjectStore, { ref, oid }: GitRef): Promise<string> {
+  if (!ref.startsWith(TAGS)) return oid;
+  let target: string | undefined = oid;
+  for (let depth = 0; depth <= NESTED_TAGS_MAX && target !== undefined; depth += 1) {
+    const found = await store.find(target);
+    if (found === undefined || found.type === "commit") return target;
+    if (found.type !== "tag") break;
+    target = /^object ([0-9a-f]{40})\n/.exec(new TextDecoder().decode(found.bytes))?.[1];
+  }
+  throw new SourceError("unsupported", `tag ${ref.slice(TAGS.length)} does not point to a commit`);
+}
