@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import type { ObjectPlan } from "../../src/core/plan/plan.ts";
+import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { decide } from "../support/decide.ts";
 import { long, manifest } from "../support/graph-builders.ts";
 import { appliedAt, lookOf, NEW, OLD, runningAt } from "../support/look-builder.ts";

@@ -4,7 +4,7 @@ import { buildGraph } from "../../src/core/graph/build-graph.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import type { Desired } from "../../src/core/plan/look.ts";
+import type { Desired } from "../../src/core/plan/model/look.ts";
 import type { Dice } from "./dice.ts";
 import {
   isHidden,

@@ -14,7 +14,7 @@ import { makeSetup } from "../../src/agent/runtime/setup.ts";
 import { createWakeUp } from "../../src/agent/runtime/trigger.ts";
 import { parseConfig } from "../../src/core/config/parse-config.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { manifestAtKey } from "../../src/core/plan/look.ts";
+import { manifestAtKey } from "../../src/core/plan/model/look.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import { FakeLedger } from "../support/fake-ledger.ts";
 import { FakeSource } from "../support/fake-source.ts";

@@ -1,9 +1,13 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
 import type { Sighting } from "../../src/core/object/sighting.ts";
-import type { FoundDependents } from "../../src/core/plan/found-dependents.ts";
-import type { DryRunAnswer, Look, ProbeAnswer } from "../../src/core/plan/look.ts";
-import type { Plan, Question } from "../../src/core/plan/plan.ts";
+import type {
+  DryRunAnswer,
+  FoundDependents,
+  Look,
+  ProbeAnswer,
+} from "../../src/core/plan/model/look.ts";
+import type { Plan, Question } from "../../src/core/plan/model/plan.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { type ExternalReading, externalKey } from "../../src/core/rollout/external-answer.ts";
 import { keyOf, readingOf } from "./look-builder.ts";

@@ -6,7 +6,7 @@ import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
 import type { Sighting } from "../../src/core/object/sighting.ts";
-import { buildIntent } from "../../src/core/plan/build-intent.ts";
+import { buildIntent } from "../../src/core/plan/desired/intent.ts";
 import {
   type Desired,
   type Look,
@@ -15,7 +15,7 @@ import {
   type ObjectMemory,
   type Sibling,
   type StackRules,
-} from "../../src/core/plan/look.ts";
+} from "../../src/core/plan/model/look.ts";
 import type { RolloutReading } from "../../src/core/rollout/rollout-reading.ts";
 import { idFrom } from "./graph-builders.ts";
 import { applyObject, withStatus } from "./server-side-apply.ts";

@@ -1,10 +1,10 @@
 import type { Drift } from "../../src/core/drift/drift.ts";
 import type { ObjectKey } from "../../src/core/object/object-id.ts";
-import { emptyStatus } from "../../src/core/plan/empty-status.ts";
-import { NO_MEMORY } from "../../src/core/plan/look.ts";
-import type { ObjectPlan, Plan, WriteStep } from "../../src/core/plan/plan.ts";
-import type { PassRecord, StepResult } from "../../src/core/plan/summarize-pass.ts";
+import { NO_MEMORY } from "../../src/core/plan/model/look.ts";
+import type { ObjectPlan, Plan, WriteStep } from "../../src/core/plan/model/plan.ts";
 import type { Blocker } from "../../src/core/rollout/blocker.ts";
+import { emptyStatus } from "../../src/core/status/empty-status.ts";
+import type { PassRecord, StepResult } from "../../src/core/status/summary.ts";
 import { idFrom } from "./graph-builders.ts";
 import { keyFrom, NEW } from "./look-builder.ts";
 

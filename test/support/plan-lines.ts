@@ -1,5 +1,5 @@
 import { objectKey } from "../../src/core/object/object-id.ts";
-import type { ObjectPlan, Plan, Question } from "../../src/core/plan/plan.ts";
+import type { ObjectPlan, Plan, Question } from "../../src/core/plan/model/plan.ts";
 import { short } from "./graph-builders.ts";
 
 /** A whole plan, a line for each question, or for each object and orphan once nothing is asked any more. */

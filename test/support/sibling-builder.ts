@@ -1,4 +1,4 @@
-import type { Sibling } from "../../src/core/plan/look.ts";
+import type { Sibling } from "../../src/core/plan/model/look.ts";
 
 /** The stack `billing` of the same config, which was `invoices` before: not open, with nothing in Git. */
 export function billing(of: Partial<Sibling> = {}): Sibling {

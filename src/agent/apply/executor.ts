@@ -1,9 +1,9 @@
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/look.ts";
-import type { Plan, WriteStep } from "../../core/plan/plan.ts";
-import type { StepResult } from "../../core/plan/summarize-pass.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
+import type { Plan, WriteStep } from "../../core/plan/model/plan.ts";
+import type { StepResult } from "../../core/status/summary.ts";
 import { rememberDeleted, rememberWritten } from "../cache/watches.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { warnOfRewrite } from "../source/tracker.ts";

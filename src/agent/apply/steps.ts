@@ -4,12 +4,11 @@ import { CONTROL_KEYS } from "../../core/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { asOfCreate } from "../../core/plan/explain-immutable.ts";
-import { guardBody } from "../../core/plan/guard-body.ts";
-import type { WriteRefusal } from "../../core/plan/look.ts";
-import type { DeleteStep } from "../../core/plan/orphan-plan.ts";
-import type { AnswerStep, Plan, WriteStep } from "../../core/plan/plan.ts";
-import type { StepResult } from "../../core/plan/summarize-pass.ts";
+import { asOfCreate } from "../../core/plan/apply/recreate.ts";
+import { guardBody } from "../../core/plan/desired/request-body.ts";
+import type { WriteRefusal } from "../../core/plan/model/look.ts";
+import type { AnswerStep, DeleteStep, Plan, WriteStep } from "../../core/plan/model/plan.ts";
+import type { StepResult } from "../../core/status/summary.ts";
 import type { ClusterPort, JsonPatchOperation } from "../../ports/cluster-port.ts";
 import type { Learned } from "./executor.ts";
 

@@ -12,7 +12,7 @@ import {
   versionOf,
 } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
-import type { Desired, Look } from "../../core/plan/look.ts";
+import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceView } from "../../core/restart/source-view.ts";
 import type { KindFacts, RolloutReading } from "../../core/rollout/rollout-reading.ts";
 import type { Selection } from "../../ports/cluster-port.ts";

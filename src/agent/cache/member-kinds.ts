@@ -10,7 +10,7 @@ import {
   type ObjectRef,
   parseKind,
 } from "../../core/object/object-id.ts";
-import type { Desired, StackRules } from "../../core/plan/look.ts";
+import type { Desired, StackRules } from "../../core/plan/model/look.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type {
   ClusterPort,

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../core/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/look.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import { explainUnnamed } from "../../core/restart/describe-sources.ts";
 import { findSources } from "../../core/restart/find-sources.ts";
 import { isLabelled, restartChoice, templateOf } from "../../core/restart/restart-rules.ts";

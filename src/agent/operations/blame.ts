@@ -11,13 +11,13 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/object/object-id.ts";
-import { buildIntent } from "../../core/plan/build-intent.ts";
-import { type BlameInput, describeBlame } from "../../core/plan/describe-blame.ts";
-import { findReleaseGrounds } from "../../core/plan/find-release-grounds.ts";
+import { buildIntent } from "../../core/plan/desired/intent.ts";
+import { findReleaseGrounds } from "../../core/plan/desired/released-paths.ts";
 import type { Problem } from "../../core/problem.ts";
 import { findReleased } from "../../core/released/find-released.ts";
 import type { Blame } from "../../core/report/blame.ts";
 import type { RefusalStatus } from "../../core/report/status-document.ts";
+import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { readEarlier } from "../source/earlier-manifests.ts";

@@ -1,5 +1,5 @@
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
-import { modeOf } from "../../core/plan/mode-of.ts";
+import { modeOf } from "../../core/plan/model/mode.ts";
 import type { Problem } from "../../core/problem.ts";
 import type { StackConsumers } from "../../core/report/consumers.ts";
 import type { RefusalStatus } from "../../core/report/status-document.ts";

@@ -1,6 +1,6 @@
 import { ClusterError } from "../../core/cluster-error.ts";
-import { isAtRest } from "../../core/plan/is-at-rest.ts";
 import type { StackStatus } from "../../core/report/status-document.ts";
+import { isAtRest } from "../../core/status/rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { forgetParent, holdsStack } from "../leader/elector.ts";

@@ -8,8 +8,8 @@ import {
   versionOf,
 } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
-import type { DryRunAnswer, ProbeAnswer } from "../../core/plan/look.ts";
-import type { Question } from "../../core/plan/plan.ts";
+import type { DryRunAnswer, ProbeAnswer } from "../../core/plan/model/look.ts";
+import type { Question } from "../../core/plan/model/plan.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
 import { labelSelectorText } from "../../core/rollout/label-selector-text.ts";
 import { podSelectionOf } from "../../core/rollout/pod-selector.ts";

@@ -14,8 +14,8 @@ import {
   objectKey,
   parseKind,
 } from "../../core/object/object-id.ts";
-import type { FoundDependents, UnseenKind } from "../../core/plan/found-dependents.ts";
-import type { Question } from "../../core/plan/plan.ts";
+import type { FoundDependents, UnseenKind } from "../../core/plan/model/look.ts";
+import type { Question } from "../../core/plan/model/plan.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { memberSets } from "../runtime/selections.ts";
 

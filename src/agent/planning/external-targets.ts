@@ -1,7 +1,7 @@
 import pLimit from "p-limit";
 import { ClusterError } from "../../core/cluster-error.ts";
 import { resourceVersionOf } from "../../core/object/live-object.ts";
-import type { Plan, Question } from "../../core/plan/plan.ts";
+import type { Plan, Question } from "../../core/plan/model/plan.ts";
 import {
   type ExternalReading,
   type ExternalTarget,

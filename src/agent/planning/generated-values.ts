@@ -9,7 +9,7 @@ import type { Manifest } from "../../core/manifest/manifest.ts";
 import { pathText } from "../../core/manifest/path-text.ts";
 import { isJsonEqual, type JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/look.ts";
+import type { Look } from "../../core/plan/model/look.ts";
 import type { Problem } from "../../core/problem.ts";
 
 /**

@@ -2,7 +2,7 @@ import type { ObjectFights } from "../../core/drift/fight.ts";
 import { readFights, renderFights } from "../../core/inventory/fight-text.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import { NO_MEMORY, type ObjectMemory } from "../../core/plan/look.ts";
+import { NO_MEMORY, type ObjectMemory } from "../../core/plan/model/look.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { readStackParent } from "../state/store.ts";
 

@@ -9,8 +9,8 @@ import {
   type Look,
   manifestAtKey,
   RECREATION,
-} from "../../core/plan/look.ts";
-import type { Plan, Question } from "../../core/plan/plan.ts";
+} from "../../core/plan/model/look.ts";
+import type { Plan, Question } from "../../core/plan/model/plan.ts";
 import { planPass } from "../../core/plan/plan-pass.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
 import { observeStack } from "../cache/cluster-cache.ts";

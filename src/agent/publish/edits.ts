@@ -7,7 +7,7 @@ import { identityOf } from "../../core/offer/identity-of.ts";
 import type { Offer, OfferBook, OfferedDrift } from "../../core/offer/offer.ts";
 import { findOfferRoom, takeOfferRoom } from "../../core/offer/offer-text.ts";
 import { type NewestAdoption, planNewest } from "../../core/offer/plan-newest.ts";
-import type { Desired } from "../../core/plan/look.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import { SourceError } from "../../core/source-error.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 

@@ -2,7 +2,7 @@ import { ClusterError } from "../../core/cluster-error.ts";
 import { groupBy } from "../../core/graph/group-by.ts";
 import { uidOf } from "../../core/object/live-object.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import type { ObjectPlan, Plan } from "../../core/plan/plan.ts";
+import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type {
   DriftStatus,
   FightStatus,

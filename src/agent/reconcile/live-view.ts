@@ -1,7 +1,6 @@
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeGraph } from "../../core/graph/describe-graph.ts";
 import type { Graph } from "../../core/graph/edge.ts";
-import { emptyStatus } from "../../core/plan/empty-status.ts";
 import { maskCredentials } from "../../core/report/mask-credentials.ts";
 import type {
   PageDocument,
@@ -9,6 +8,7 @@ import type {
   PassRecord,
   PassStepRecord,
 } from "../../core/report/page-document.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome } from "./pass.ts";
 import type { Stack } from "./reconciler.ts";

@@ -1,19 +1,13 @@
 import { ClusterError } from "../../core/cluster-error.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { describeDeclined } from "../../core/offer/describe-declined.ts";
-import { findAwaited } from "../../core/plan/find-awaited.ts";
-import { findHolders } from "../../core/plan/find-holders.ts";
-import { findLeftFights } from "../../core/plan/find-left-fights.ts";
-import { learnOutcomes } from "../../core/plan/learn-outcomes.ts";
-import type { Desired } from "../../core/plan/look.ts";
-import type { Plan, PlannedDrift } from "../../core/plan/plan.ts";
-import {
-  type PassSummary,
-  type StepResult,
-  summarizePass,
-} from "../../core/plan/summarize-pass.ts";
+import { learnOutcomes } from "../../core/plan/memory.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
+import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import { describeFights } from "../../core/report/describe-fights.ts";
 import type { DeclinedStatus, StackStatus } from "../../core/report/status-document.ts";
+import { type PassSummary, type StepResult, summarizePass } from "../../core/status/summary.ts";
+import { findAwaited, findHolders, findLeftFights } from "../../core/status/waits.ts";
 import { explainUnlistable } from "../../core/wording/explain-unlistable.ts";
 import {
   type Acted,

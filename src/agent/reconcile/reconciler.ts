@@ -12,7 +12,6 @@ import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import type { OfferRules } from "../../core/offer/note-offers.ts";
-import { emptyStatus } from "../../core/plan/empty-status.ts";
 import {
   type Desired,
   type DryRunAnswer,
@@ -22,10 +21,11 @@ import {
   type ProbeAnswer,
   type Sibling,
   type StackRules,
-} from "../../core/plan/look.ts";
+} from "../../core/plan/model/look.ts";
 import type { Problem } from "../../core/problem.ts";
 import type { RefusalStatus, StackStatus } from "../../core/report/status-document.ts";
 import type { RolloutReading } from "../../core/rollout/rollout-reading.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";

@@ -1,4 +1,4 @@
-import type { Desired } from "../../core/plan/look.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import type { Problem } from "../../core/problem.ts";
 import { SourceError } from "../../core/source-error.ts";
 import { countText } from "../../core/wording/count-text.ts";

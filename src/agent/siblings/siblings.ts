@@ -1,9 +1,9 @@
 import { ClusterError } from "../../core/cluster-error.ts";
 import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { isAtRest } from "../../core/plan/is-at-rest.ts";
-import type { Desired, Hearing, Look, Sibling } from "../../core/plan/look.ts";
-import type { Question } from "../../core/plan/plan.ts";
+import type { Desired, Hearing, Look, Sibling } from "../../core/plan/model/look.ts";
+import type { Question } from "../../core/plan/model/plan.ts";
+import { isAtRest } from "../../core/status/rest.ts";
 import { holdsStack } from "../leader/elector.ts";
 import type { SiblingSetup, Stack } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";

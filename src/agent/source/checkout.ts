@@ -14,7 +14,7 @@ import type {
   WrittenManifest,
 } from "../../core/manifest/written-manifest.ts";
 import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/look.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import type { Parsed, Problem } from "../../core/problem.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import type { VersionPaths } from "../../core/rollout/declared-version.ts";

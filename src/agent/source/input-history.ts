@@ -6,7 +6,7 @@ import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { labelOf } from "../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { takeFitting } from "../../core/object/take-fitting.ts";
-import { guardBody } from "../../core/plan/guard-body.ts";
+import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/render/settings.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";

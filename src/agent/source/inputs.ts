@@ -4,7 +4,7 @@ import type { Digest } from "../../core/digest.ts";
 import { isSensitive } from "../../core/inputs/render-digest.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/substitution.ts";
-import type { Desired } from "../../core/plan/look.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import type { Parsed } from "../../core/problem.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { LogPort } from "../../ports/log-port.ts";

@@ -15,9 +15,9 @@ import { isSameSuspension, type Suspension } from "../../core/inventory/suspensi
 import type { JsonObject } from "../../core/object/json.ts";
 import { annotationOf, idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { type ObjectId, type ObjectRef, parseKind } from "../../core/object/object-id.ts";
-import { guardBody } from "../../core/plan/guard-body.ts";
-import type { Look } from "../../core/plan/look.ts";
-import type { Plan } from "../../core/plan/plan.ts";
+import { guardBody } from "../../core/plan/desired/request-body.ts";
+import type { Look } from "../../core/plan/model/look.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
 import type { StackStatus } from "../../core/report/status-document.ts";
 import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
 import { hasEarlierMembers } from "../cache/has-earlier-members.ts";

@@ -2,7 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import type { Mode } from "../../core/mode.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { modeOf } from "../../core/plan/mode-of.ts";
+import { modeOf } from "../../core/plan/model/mode.ts";
 
 /** The modes of the objects that are not enforced. */
 export function graphModes(

@@ -1,13 +1,13 @@
 import type { Graph } from "../graph/edge.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import type { RolloutReading } from "../rollout/rollout-reading.ts";
-import type { Intent } from "./build-intent.ts";
-import { decideObject } from "./decide-object.ts";
-import type { ObjectCase } from "./describe-case.ts";
-import type { ObjectMemory } from "./look.ts";
-import type { ObjectPlan } from "./plan.ts";
-import { isSameNote } from "./recall-sources.ts";
-import type { World } from "./world.ts";
+import { decideObject } from "./apply/object-decision.ts";
+import type { World } from "./context/world.ts";
+import type { Intent } from "./desired/intent.ts";
+import type { ObjectCase } from "./desired/object-case.ts";
+import type { ObjectMemory } from "./model/look.ts";
+import { isSameNote } from "./model/noted-sources.ts";
+import type { ObjectPlan } from "./model/plan.ts";
 
 /** Everything that the decision on an object at rest rests on, besides the live object itself. */
 interface Grounds {

@@ -1,5 +1,3 @@
-import { planHookDeletes } from "../hooks/cleanup.ts";
-import { decideHook } from "../hooks/decision.ts";
 import { objectKey } from "../object/object-id.ts";
 import { compareText } from "../ownership/compare-text.ts";
 import { describeUnlisted } from "../released/describe-release.ts";
@@ -8,18 +6,18 @@ import {
   describeOtherAgents,
   describeUnseenSources,
 } from "../restart/describe-sources.ts";
+import { findAskAgain } from "./context/unseen-kind.ts";
+import { ask, buildWorld, type World } from "./context/world.ts";
 import { decideOnce } from "./decide-once.ts";
-import { decidePrune } from "./decide-prune.ts";
-import type { ObjectCase } from "./describe-case.ts";
-import { type Deadlocks, findDeadlocks } from "./find-deadlocks.ts";
-import { findIdleRules } from "./find-idle-rules.ts";
-import type { Look } from "./look.ts";
-import { markCase } from "./mark-case.ts";
-import type { OrphanPlan } from "./orphan-plan.ts";
-import type { ObjectPlan, Plan } from "./plan.ts";
-import { findAskAgain } from "./unseen-kind.ts";
-import { withHealthRules } from "./with-health-rules.ts";
-import { ask, buildWorld, type World } from "./world.ts";
+import type { ObjectCase } from "./desired/object-case.ts";
+import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
+import { planHookDeletes } from "./hooks/cleanup.ts";
+import { decideHook } from "./hooks/decision.ts";
+import { type Look, withHealthRules } from "./model/look.ts";
+import type { ObjectPlan, OrphanPlan, Plan } from "./model/plan.ts";
+import { decidePrune } from "./prune/orphans.ts";
+import { markCase } from "./restart/marks.ts";
+import { findIdleRules } from "./result/idle-rules.ts";
 
 /** Lints of released paths that are told: a rule may concern every object. */
 const LINTS_MAX = 200;

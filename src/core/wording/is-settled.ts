@@ -1,4 +1,4 @@
-import { awaitsRestart } from "../plan/awaits-restart.ts";
+import { awaitsRestart } from "../report/awaits-restart.ts";
 import type { ObjectStatus } from "../report/status-document.ts";
 
 /** The object is where it should be: nothing is to be waited for. */

@@ -4,7 +4,7 @@ import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import type { WriteStep } from "../../../src/core/plan/plan.ts";
+import type { WriteStep } from "../../../src/core/plan/model/plan.ts";
 import { decide } from "../../support/decide.ts";
 import { FakeCluster } from "../../support/fake-cluster.ts";
 import { manifest, yaml } from "../../support/graph-builders.ts";

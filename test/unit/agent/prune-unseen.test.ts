@@ -4,7 +4,7 @@ import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
 import { findSiblings } from "../../../src/agent/siblings/siblings.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { Desired } from "../../../src/core/plan/look.ts";
+import type { Desired } from "../../../src/core/plan/model/look.ts";
 import { SourceError } from "../../../src/core/source-error.ts";
 import {
   A,

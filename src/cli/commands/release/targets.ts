@@ -21,7 +21,7 @@ import {
 } from "../../../core/object/object-id.ts";
 import { isOwnEntry } from "../../../core/ownership/is-own-entry.ts";
 import { readManagerEntries } from "../../../core/ownership/read-manager-entries.ts";
-import { modeOf } from "../../../core/plan/mode-of.ts";
+import { modeOf } from "../../../core/plan/model/mode.ts";
 import type { Parsed, Problem } from "../../../core/problem.ts";
 import type { ReleasedObject } from "../../../core/report/release-document.ts";
 import { checkOutAll } from "../../context/checkouts.ts";

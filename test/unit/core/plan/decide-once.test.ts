@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { learnOutcomes } from "../../../../src/core/plan/learn-outcomes.ts";
-import type { Look } from "../../../../src/core/plan/look.ts";
+import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
+import type { Look } from "../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../src/core/plan/plan-pass.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/rollout-reading.ts";
 import { decide } from "../../../support/decide.ts";

@@ -1,0 +1,126 @@
+import { CONTROL_KEYS } from "../../control-keys.ts";
+import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../object/json.ts";
+import { annotationOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectId } from "../../object/object-id.ts";
+import { ask, type World } from "../context/world.ts";
+import type { IntendedWrite, Intent } from "../desired/intent.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { probeBody, withoutHeld } from "../desired/request-body.ts";
+import { type ProbeAnswer, RECREATION, type WriteRefusal } from "../model/look.ts";
+import { findKeepingMark, isProtectedKind } from "../policy/keep.ts";
+
+/**
+ * Whether Git lets an object be deleted and made anew where the server does not let it be changed. Only for what Git changed:
+ * a revert deletes nothing.
+ */
+export function mayRecreate(item: ObjectCase, write: IntendedWrite): boolean {
+  return (
+    write.kind === "change" &&
+    item.live !== undefined &&
+    annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed" &&
+    findProtection(item) === undefined
+  );
+}
+
+/** Why an object is never deleted to be made anew, whatever its annotation allows; `undefined`: nothing forbids it. */
+function findProtection({ manifest, live, isMember }: ObjectCase): string | undefined {
+  if (live !== undefined && !isMember) {
+    return "there is no record that this stack applied it; delete it manually to have it replaced";
+  }
+  if (isProtectedKind(manifest.id)) {
+    return `deleting a ${manifest.id.kind} also deletes other objects or data`;
+  }
+  const mark = [manifest.body, live].map((each) => each && findKeepingMark(each)).find(Boolean);
+  if (mark !== undefined) return mark;
+  const policy = live === undefined ? undefined : findClaimPolicy(manifest.id, live);
+  return policy === undefined
+    ? undefined
+    : `its PersistentVolumeClaims would be deleted too (${policy})`;
+}
+
+/**
+ * What a live object says, or does not say, that takes its claims away when it is deleted.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
+ * @see https://www.elastic.co/guide/en/cloud-on-k8s/current/k8s-volume-claim-templates.html
+ */
+function findClaimPolicy(id: ObjectId, live: JsonObject): string | undefined {
+  switch (kindKey(id)) {
+    case "StatefulSet.apps":
+      return textAt(live, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") ===
+        "Delete"
+        ? "spec.persistentVolumeClaimRetentionPolicy.whenDeleted: Delete"
+        : undefined;
+    case "Elasticsearch.elasticsearch.k8s.elastic.co":
+      return textAt(live, "spec", "volumeClaimDeletePolicy") === "DeleteOnScaledownOnly"
+        ? undefined
+        : "spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly";
+    default:
+      return undefined;
+  }
+}
+
+/** A dry-run create of the new one beside the old one, of this very pass: a delete rests on nothing older. */
+export function probeRecreation(
+  { key, ref, live }: ObjectCase,
+  { created, hash }: Intent,
+  world: World,
+): ProbeAnswer | undefined {
+  const question = [RECREATION, key, hash].join("\n");
+  const answer = world.look.probes.get(question);
+  if (answer === undefined) {
+    const free = live === undefined ? created : withoutHeld(created, live);
+    ask(world, { ask: "probe", ref, key: question, body: probeBody(free) });
+  }
+  return answer;
+}
+
+const ALLOWED = `${CONTROL_KEYS.recreate}: "allowed"`;
+
+/** The refusal of a change that the server does not let through says which field it is, and what would help. */
+export function explainImmutable(
+  item: ObjectCase,
+  write: IntendedWrite,
+  refusal: WriteRefusal,
+): WriteRefusal {
+  if (refusal.code !== "immutable" || refusal.keepsOld === true) return refusal;
+  if (item.live === undefined) return asOfCreate(refusal);
+  if (write.kind === "revert") return refusal;
+  const parts = [refusal.message, ...changedText(item, refusal.message), helpText(item)];
+  return { ...refusal, message: parts.join("; ") };
+}
+
+/** What is not there has no value that cannot be changed: the manifest itself is wrong. */
+export function asOfCreate(refusal: WriteRefusal): WriteRefusal {
+  return refusal.code === "immutable" ? { ...refusal, code: "invalid" } : refusal;
+}
+
+function helpText(item: ObjectCase): string {
+  const protection = findProtection(item);
+  return protection === undefined
+    ? `this ${item.manifest.id.kind} field is immutable; set ${ALLOWED} in Git to delete and recreate the object`
+    : `Lockstep will not recreate it: ${protection}`;
+}
+
+/** The server says of some kinds only that their spec cannot be changed: which field Git changed is said here. */
+function changedText({ lastApplied, wanted }: ObjectCase, message: string): readonly string[] {
+  if (lastApplied.kind !== "known" || !/(?:^|[:;] )spec: /.test(message)) return [];
+  const before = objectAt(lastApplied.intent.body, "spec") ?? {};
+  const after = objectAt(wanted.body, "spec") ?? {};
+  const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].toSorted();
+  const changed = names.filter(
+    (name) =>
+      // What the server quotes is what it lets be changed.
+      !message.includes(`'${name}'`) && !isJsonEqual(before[name] ?? null, after[name] ?? null),
+  );
+  return changed.length === 0 ? [] : [`Git changed ${changed.map((n) => `spec.${n}`).join(", ")}`];
+}
+
+/** The old one stays, because the new one would not be let in. */
+export function explainKept(
+  refusal: WriteRefusal,
+  { message, retry }: Extract<ProbeAnswer, { kind: "impossible" }>,
+): WriteRefusal {
+  const kept = `it was not recreated, because the replacement would be rejected: ${message}`;
+  return { ...refusal, retry, message: `${refusal.message}; ${kept}`, keepsOld: true };
+}

@@ -1,0 +1,185 @@
+import { CONTROL_KEYS } from "../../control-keys.ts";
+import type { Edge } from "../../graph/edge.ts";
+import { findAfterEdges } from "../../graph/find-after-edges.ts";
+import { findLiveEdges } from "../../graph/find-live-edges.ts";
+import { isFoundByLabels } from "../../graph/find-structure-edges.ts";
+import { isOrderKey } from "../../graph/find-user-edges.ts";
+import { type GraphInput, indexManifests } from "../../graph/graph-input.ts";
+import { pairOf } from "../../graph/merge-edges.ts";
+import { type JsonObject, objectAt } from "../../object/json.ts";
+import { annotationOf, idOf } from "../../object/live-object.ts";
+import { type ObjectId, objectKey } from "../../object/object-id.ts";
+import type { FieldPath } from "../../ownership/field-path.ts";
+import { hasPath } from "../../ownership/field-set.ts";
+import { isOwnEntry } from "../../ownership/is-own-entry.ts";
+import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
+import { isOfSibling } from "../model/look.ts";
+import type { World } from "./world.ts";
+
+interface Written {
+  readonly id: ObjectId;
+  readonly body: JsonObject;
+}
+
+/**
+ * Edges that Git does not have any more: references of live objects, and the annotations of last applied intents and of
+ * orphans. One commit may remove an edge and lower its target's version at once.
+ */
+export function findLiveOnlyEdges(world: World): readonly Edge[] {
+  const { desired, members, rules, sightings } = world.look;
+  const input = { manifests: desired.manifests, associations: rules.associations };
+  const live = [...sightings.values()].flatMap((sighting) =>
+    sighting.kind === "present" ? [{ id: idOf(sighting.object), body: sighting.object }] : [],
+  );
+  const lastApplied = [...world.cases.values()].flatMap((item) => {
+    if (!item.isPending || item.lastApplied.kind !== "known") return [];
+    return [{ id: item.manifest.id, body: item.lastApplied.intent.body }];
+  });
+  const orphans = live.flatMap(({ id, body }) => {
+    const key = objectKey(id);
+    const isOrphan = members.has(key) && !world.cases.has(key);
+    return isOrphan ? [{ id, body: withoutForeignOrder(body, rules) }] : [];
+  });
+  const known = new Set(world.gated.map(edgeKey));
+  const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
+  const found = [
+    ...findLiveEdges(live, input),
+    ...dropped,
+    ...findSiblingEdges(world),
+    ...findOutsiderEdges(world),
+  ].filter((edge) => !edge.informational && !known.has(edgeKey(edge)));
+  // An object of another stack that this pass has read is found both ways.
+  return [...new Map(found.map((edge) => [edgeKey(edge), edge])).values()];
+}
+
+/** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
+function findSiblingEdges({ cases, look }: World): readonly Edge[] {
+  const { desired, rules, siblings } = look;
+  return siblings.flatMap((sibling) => {
+    const { associations, readings } = sibling;
+    const live = [...(readings ?? [])].flatMap(([key, { object }]): Written[] => {
+      if (cases.has(key) || !isOfSibling(object, sibling)) return [];
+      return [{ id: idOf(object), body: withoutForeignOrder(object, rules) }];
+    });
+    const input = { manifests: desired.manifests, associations };
+    return [...findLiveEdges(live, input), ...findDroppedEdges(live, input)];
+  });
+}
+
+/** The edges of annotations that Git may not have any more. */
+function findDroppedEdges(written: readonly Written[], input: GraphInput): readonly Edge[] {
+  const annotated = written.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
+  if (annotated.length === 0) return [];
+  const set = indexManifests(input);
+  return annotated.flatMap(
+    ({ id, body }) => findAfterEdges({ id, body, where: objectKey(id) }, set).edges,
+  );
+}
+
+function edgeKey(edge: Edge): string {
+  return `${objectKey(edge.dependent)}\n${objectKey(edge.target)}`;
+}
+
+/**
+ * Edges of live objects that are nobody's whom this process knows: made by hand, by another agent, or by another replica of this one.
+ * Their references count whoever wrote them, their `lockstep.dev/after` where it came from somebody's Git.
+ */
+function findOutsiderEdges({ cases, look }: World): readonly Edge[] {
+  const { dependents, desired, members, rules, siblings, sightings } = look;
+  const seen = [...sightings].flatMap(([key, sighting]) =>
+    sighting.kind === "present" && !members.has(key) && !cases.has(key) ? [sighting.object] : [],
+  );
+  const found = [...dependents.values()]
+    .flatMap(({ objects }) => objects)
+    .filter((object) => !cases.has(objectKey(idOf(object))));
+  const outsiders = [...seen, ...found];
+  if (outsiders.length === 0) return [];
+  const { manifests } = desired;
+  const ofSiblings = siblings.flatMap((sibling) => {
+    const theirs = outsiders.filter((object) => isOfSibling(object, sibling));
+    return edgesOf(theirs, { manifests, associations: sibling.associations });
+  });
+  return [...edgesOf(outsiders, { manifests, associations: rules.associations }), ...ofSiblings];
+}
+
+function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
+  const written = objects.map((body) => ({ id: idOf(body), body }));
+  const references = findLiveEdges(written, input);
+  const ordered = written.filter(({ body }) => isOrderApplied(body));
+  if (ordered.length === 0) return references;
+  const set = indexManifests(input);
+  const orders = ordered.map(({ id, body }) =>
+    findAfterEdges({ id, body, where: objectKey(id) }, set),
+  );
+  const after = orders.flatMap(({ edges }) => edges);
+  const replaced = new Set([...after, ...orders.flatMap(({ off }) => off)].map(pairOf));
+  return [...references.filter((edge) => !replaced.has(pairOf(edge))), ...after];
+}
+
+/** Whether an applier that made the object a member of its set says its order, too: what people write there counts nowhere. */
+function isOrderApplied(object: JsonObject): boolean {
+  if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
+  return readManagerEntries(object).entries.some(
+    ({ operation, subresource, fields }) =>
+      operation === "Apply" &&
+      subresource === "" &&
+      hasPath(fields, MEMBER_PATH) &&
+      hasPath(fields, ORDER_PATH),
+  );
+}
+
+const MEMBER_PATH = pathOf("labels", CONTROL_KEYS.partOf);
+const ORDER_PATH = pathOf("annotations", CONTROL_KEYS.after);
+
+function pathOf(...names: readonly string[]): FieldPath {
+  return ["metadata", ...names].map((name) => ({ kind: "field", name }));
+}
+
+/**
+ * A live object as it counts for the order of deletes. Annotations of the order are read from Git only: what our own Apply entry owns
+ * of them was there once. What somebody else wrote would hold its target for ever, or every delete where it cannot be read: of what
+ * Git dropped nobody takes it back.
+ */
+export function withoutForeignOrder(
+  live: JsonObject,
+  of: { readonly manager: string; readonly renamedFrom: readonly string[] },
+): JsonObject {
+  const metadata = objectAt(live, "metadata") ?? {};
+  const annotations = objectAt(metadata, "annotations") ?? {};
+  const orders = Object.keys(annotations).filter(isOrderKey);
+  if (orders.length === 0) return live;
+  const foreign = new Set(findForeign(live, orders, [of.manager, ...of.renamedFrom]));
+  if (foreign.size === 0) return live;
+  const kept = Object.entries(annotations).filter(([key]) => !foreign.has(key));
+  return { ...live, metadata: { ...metadata, annotations: Object.fromEntries(kept) } };
+}
+
+function findForeign(
+  live: JsonObject,
+  keys: readonly string[],
+  names: readonly string[],
+): readonly string[] {
+  const own = readManagerEntries(live).entries.filter((entry) =>
+    names.some((name) => isOwnEntry(entry, name)),
+  );
+  return keys.filter((key) => {
+    const path = ["metadata", "annotations", key].map((name) => ({ kind: "field", name }) as const);
+    return !own.some(({ fields }) => hasPath(fields, path));
+  });
+}
+
+const WAVE_KEY = "argocd.argoproj.io/sync-wave";
+const GROUP_PREFIX = "kapp.k14s.io/";
+
+/**
+ * Waves, groups and labels of pods say what comes first, not what anybody needs: what stays is not in the way of what goes. A workload
+ * with another name takes the place of one that a budget selects.
+ */
+export function isOrderOnly(edge: Edge): boolean {
+  const { origin } = edge;
+  return (
+    origin === `annotation:${WAVE_KEY}` ||
+    origin.startsWith(`annotation:${GROUP_PREFIX}`) ||
+    isFoundByLabels(edge)
+  );
+}

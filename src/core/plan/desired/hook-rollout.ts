@@ -1,0 +1,206 @@
+import type { Edge } from "../../graph/edge.ts";
+import { mergeEdges, pairOf } from "../../graph/merge-edges.ts";
+import type { Hook } from "../../hooks/annotations.ts";
+import { findHookEdges, type HookOrder } from "../../hooks/order.ts";
+import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
+import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
+import { isTerminating } from "../../object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { assessHealth } from "../../rollout/assess-health.ts";
+import type { Verdict } from "../../rollout/blocker.ts";
+import { failed, waiting } from "../../rollout/verdict.ts";
+import type { Look } from "../model/look.ts";
+import { advanceRuns, type Cases, hasChange, isReadOnly } from "./hook-runs.ts";
+import type { ObjectCase } from "./object-case.ts";
+
+/** Where a hook stands in the current rollout. */
+export interface HookProgress {
+  /** `idle`: not due. `unknown`: the occasion is not known. `managed`: a support object, reconciled like any other. */
+  readonly status: Run["status"] | "idle" | "unknown" | "managed";
+  /** What gates see instead of the live object, which may belong to an earlier run. */
+  readonly verdict?: Verdict;
+  /** When its delete policy or TTL removes the live object. */
+  readonly deleteAtMs?: number | undefined;
+}
+
+interface HookRollout {
+  /** Replacements for the cases of the hooks. */
+  readonly cases: readonly ObjectCase[];
+  /** The edges to enforce in this pass. */
+  readonly edges: readonly Edge[];
+  /** The text to record before any step is executed; `undefined` keeps the recorded one. */
+  readonly state: string | undefined;
+}
+
+/** The only support objects that a delete policy removes. Other kinds may hold data or generated values. */
+const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
+  "ConfigMap",
+  "ServiceAccount",
+  "NetworkPolicy.networking.k8s.io",
+  ...["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"].map(
+    (kind) => `${kind}.rbac.authorization.k8s.io`,
+  ),
+]);
+
+/** Tells the planner which hooks are still to be applied, and what waits for them. */
+export function describeRollout(look: Look, cases: Cases): HookRollout {
+  const { graph } = look.desired;
+  const order = graph.hooks;
+  if (order === undefined) return { cases: [], edges: graph.edges, state: "" };
+  const state = advanceRuns(look, cases);
+  const hooks = [...cases.values()].filter(({ manifest }) => manifest.hook !== undefined);
+  const described =
+    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, { look, state, order });
+  const unfinished = new Set(
+    described.filter((item) => isUnfinished(item, look)).map(({ key }) => key),
+  );
+  const added = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
+  const known = new Set(
+    added.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(pairOf),
+  );
+  return {
+    cases: described,
+    edges: [
+      ...order.edges,
+      ...added.filter((edge) => edge.gate.kind !== "exists" || !known.has(pairOf(edge))),
+    ],
+    state: state === undefined || hooks.every(isReadOnly) ? undefined : renderHookState(state),
+  };
+}
+
+function describeHooks(
+  hooks: readonly ObjectCase[],
+  {
+    look,
+    state,
+    order,
+  }: { readonly look: Look; readonly state: HookState; readonly order: HookOrder },
+): readonly ObjectCase[] {
+  const tasks = hooks
+    .filter(({ manifest }) => manifest.hook?.isTask === true)
+    .map((item) => describeTask(item, state.runs.get(item.key), look));
+  const open = tasks.filter(({ ended }) => ended !== "complete");
+  const keys = new Set(hooks.map(({ key }) => key));
+  const uses = order.edges.filter(({ dependent }) => !keys.has(objectKey(dependent)));
+  const context = {
+    state,
+    hasOpenTask: open.length > 0,
+    isInstalling: open.some(
+      ({ manifest }) => manifest.hook?.occasions.includes("upgrade") === false,
+    ),
+    used: new Set(uses.map(({ target }) => objectKey(target))),
+  };
+  const supports = hooks.flatMap((item) =>
+    item.manifest.hook?.isTask === false
+      ? [describeSupport(item, item.manifest.hook, context)]
+      : [],
+  );
+  return [...tasks, ...supports];
+}
+
+function describeTask(item: ObjectCase, run: Run | undefined, look: Look): ObjectCase {
+  if (run === undefined) return asDone(item, { status: "idle" });
+  const { status } = run;
+  switch (status) {
+    case "pending": {
+      const created = stampTask(item.wanted.created, run);
+      const wanted = { ...item.wanted, created, body: created, expected: created, hash: run.id };
+      const verdict = waiting("TargetNotApplied", "the hook has not run yet");
+      return { ...asNew(item), wanted, hook: { status, verdict } };
+    }
+    case "running": {
+      const isSeen = isOfRun(item.live, run) || look.freshlySeen.has(item.key);
+      return {
+        ...asNew(item),
+        isPending: false,
+        questions: isSeen ? item.questions : [{ ask: "object", ref: item.ref }],
+        hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
+      };
+    }
+    case "complete":
+      return asDone(item, { status, deleteAtMs: findDeleteTime(item, run) });
+    case "failed":
+    case "lost": {
+      const hook = {
+        status,
+        verdict: failed("the hook did not complete"),
+        deleteAtMs: findDeleteTime(item, run),
+      };
+      return { ...item, ended: "failed", isPending: false, hook };
+    }
+  }
+}
+
+function findDeleteTime({ manifest, live }: ObjectCase, run: Run): number | undefined {
+  if (!isOfRun(live, run)) return undefined;
+  if (manifest.hook?.deleteWhen[run.status === "complete" ? "complete" : "failed"] === true) {
+    return 0;
+  }
+  const ttlMs = shortTtlMsOf(manifest.body);
+  return ttlMs === undefined ? undefined : run.endedAtMs + ttlMs;
+}
+
+interface SupportContext {
+  readonly state: HookState;
+  readonly hasOpenTask: boolean;
+  /** An install-only task has yet to complete. */
+  readonly isInstalling: boolean;
+  /** What main objects depend on. */
+  readonly used: ReadonlySet<ObjectKey>;
+}
+
+function describeSupport(item: ObjectCase, hook: Hook, context: SupportContext): ObjectCase {
+  const isUsed = context.used.has(item.key);
+  const isDisposable =
+    hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
+  if (isDisposable && !context.hasOpenTask) return asDone(item, { status: "idle", deleteAtMs: 0 });
+  const isMissing = item.live === undefined || isTerminating(item.live);
+  if (!isSupportDue(item, hook, context) && !(isUsed && isMissing)) {
+    return asDone(item, { status: "idle" });
+  }
+  return { ...(isDisposable && isMissing ? asNew(item) : item), hook: { status: "managed" } };
+}
+
+function isSupportDue(
+  { key }: ObjectCase,
+  { occasions }: Hook,
+  { state, isInstalling }: SupportContext,
+): boolean {
+  if (occasions.includes(state.occasion) || state.runs.get(key)?.status === "pending") return true;
+  return isInstalling && occasions.includes("install");
+}
+
+function isUnfinished(item: ObjectCase, { readings }: Look): boolean {
+  if (item.hook?.status !== "managed") return item.ended !== "complete";
+  if (hasChange(item)) return true;
+  const reading = readings.get(item.key);
+  const isAwaited =
+    item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";
+  return isAwaited && reading !== undefined && assessHealth(reading).kind !== "ok";
+}
+
+function asDone(item: ObjectCase, hook: HookProgress): ObjectCase {
+  return { ...item, ended: "complete", isPending: false, hook };
+}
+
+/** Forgets the previous run, so that creating the object is a change that obeys gates, not a revert. */
+function asNew(item: ObjectCase): ObjectCase {
+  const lastApplied =
+    item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);
+  return {
+    ...item,
+    lastApplied,
+    ended: undefined,
+    isPending: true,
+    isRecreated: false,
+    request: undefined,
+  };
+}
+
+function asUnknown(item: ObjectCase): ObjectCase {
+  const verdict = waiting(
+    "Unreadable",
+    "cannot tell an install from an upgrade while objects of the stack are unreadable",
+  );
+  return { ...asNew(item), hook: { status: "unknown", verdict } };
+}

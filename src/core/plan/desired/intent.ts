@@ -1,0 +1,146 @@
+import { CONTROL_KEYS } from "../../control-keys.ts";
+import type { Digest } from "../../digest.ts";
+import type { Manifest } from "../../manifest/manifest.ts";
+import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
+import { marksText, placeMarks, type RestartMarks } from "../../restart/restart-marks.ts";
+import type { StackRules } from "../model/look.ts";
+
+/** A body that we apply, and the hash that tells whether two intents are the same. */
+export interface Intent {
+  /** Without released paths: what is applied to an object that exists. */
+  readonly body: JsonObject;
+  /** With all that Git says: an object is created with it. */
+  readonly created: JsonObject;
+  /** What the object sets once `body` was applied: at released paths, what is live. */
+  readonly expected: JsonObject;
+  /** Over `body` but for the revision annotation: a commit that leaves the intent alone changes nothing. */
+  readonly hash: string;
+  /** The same over `created`: whatever is released now, a Job that ran is known by it. */
+  readonly createdHash: string;
+  /** The commit in the revision annotation. */
+  readonly revision: string;
+}
+
+export interface Stamp {
+  readonly rules: StackRules;
+  readonly revision: string;
+  readonly digest: Digest;
+}
+
+/** Intents of manifests that are still held by someone: a manifest is labelled and hashed once, not at each look. */
+const intents = new WeakMap<Manifest, { readonly rules: StackRules; readonly intent: Intent }>();
+
+/** The intent of a manifest at a commit, nothing of it released: its body with our labels and the revision annotation. */
+export function buildIntent(manifest: Manifest, stamp: Stamp): Intent {
+  const known = intents.get(manifest);
+  const isSame = known?.rules === stamp.rules && known.intent.revision === stamp.revision;
+  if (isSame) return known.intent;
+  const labelled = labelBody(manifest.body, stamp.rules);
+  const body = stampBody(labelled, stamp.revision, manifest.digest);
+  const hash =
+    known?.rules === stamp.rules ? known.intent.hash : stamp.digest(canonicalText(labelled));
+  const intent: Intent = {
+    body,
+    created: body,
+    expected: body,
+    hash,
+    // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
+    createdHash: manifest.digest === undefined ? hash : stamp.digest(manifest.digest),
+    revision: stamp.revision,
+  };
+  intents.set(manifest, { rules: stamp.rules, intent });
+  return intent;
+}
+
+/** A body with the labels by which an object is ours. */
+export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
+  return withMetadata(withoutSteering(body, rules), "labels", {
+    [CONTROL_KEYS.stack]: rules.name,
+    [CONTROL_KEYS.partOf]: rules.applySetId,
+  });
+}
+
+/** A body with the commit at which it is applied, and the digest of its manifest if it has one. */
+export function stampBody(body: JsonObject, revision: string, digest?: string): JsonObject {
+  const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
+  return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
+}
+
+/**
+ * Without what is not for the cluster: the mode, which is Git's word to us, so that another mode alone is nothing to apply; and
+ * labels with which people speak to us on live objects.
+ */
+function withoutSteering(body: JsonObject, { skipLabels }: StackRules): JsonObject {
+  const bare = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
+  return withoutKeys(bare, "labels", skipLabels);
+}
+
+/** A map that is empty then goes altogether: else it would tell a manifest from the same one that never had it. */
+function withoutKeys(
+  body: JsonObject,
+  field: "labels" | "annotations",
+  keys: readonly string[],
+): JsonObject {
+  const metadata = objectAt(body, "metadata") ?? {};
+  const present = objectAt(metadata, field) ?? {};
+  const kept = Object.entries(present).filter(([key]) => !keys.includes(key));
+  const isWhole = kept.length > 0 && kept.length === Object.keys(present).length;
+  if (isWhole || metadata[field] === undefined) return body;
+  const { [field]: _, ...rest } = metadata;
+  const left = kept.length === 0 ? {} : { [field]: Object.fromEntries(kept) };
+  return { ...body, metadata: { ...rest, ...left } };
+}
+
+function withMetadata(
+  body: JsonObject,
+  field: "labels" | "annotations",
+  added: Readonly<Record<string, string>>,
+): JsonObject {
+  const metadata = objectAt(body, "metadata") ?? {};
+  const present = objectAt(metadata, field) ?? {};
+  return { ...body, metadata: { ...metadata, [field]: { ...present, ...added } } };
+}
+
+interface MarkedIntent {
+  readonly text: string;
+  readonly intent: Intent;
+}
+
+/** The newest of each intent: then equal marks make the same intent, look after look. */
+const marked = new WeakMap<Intent, readonly MarkedIntent[]>();
+
+/** As last applied, as recorded, as wanted, and a spare. */
+const KEPT_MAX = 4;
+
+/** An intent with what its object carries about its sources. The same one when that is nothing. */
+export function markIntent(
+  intent: Intent,
+  marks: RestartMarks,
+  { template, digest }: { readonly template: readonly string[]; readonly digest: Digest },
+): Intent {
+  const text = marksText(marks);
+  if (text === "") return intent;
+  const known = marked.get(intent) ?? [];
+  const same = known.find((each) => each.text === text);
+  if (same !== undefined) return same.intent;
+  const made: Intent = {
+    ...intent,
+    body: placeMarks(intent.body, marks, template),
+    created: placeMarks(intent.created, marks, template),
+    expected: placeMarks(intent.expected, marks, template),
+    hash: digest(`${intent.hash}\n${text}`),
+  };
+  marked.set(intent, [{ text, intent: made }, ...known].slice(0, KEPT_MAX));
+  return made;
+}
+
+/** A write that would be right if nothing stood against it. */
+export interface IntendedWrite {
+  /** `change`: what Git wants now; `revert`: back to what was last applied. */
+  readonly kind: "change" | "revert";
+  readonly intent: Intent;
+  /** Nothing of Git is changed or taken back: a source changed (`restart`), or is noted (`record`). */
+  readonly why?: "restart" | "record";
+  /** The revert of one manager's changes: the intent leaves out what others changed. */
+  readonly isPartial?: boolean;
+}

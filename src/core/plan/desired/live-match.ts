@@ -1,0 +1,66 @@
+import { CONTROL_KEYS } from "../../control-keys.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  valueAt,
+} from "../../object/json.ts";
+import type { ObjectCase } from "./object-case.ts";
+
+/**
+ * Whether a live object has every value that its manifest sets, whoever gave it those. A value that the server writes in another
+ * form counts as another one.
+ */
+export function carriesManifest(live: JsonObject, manifest: JsonObject): boolean {
+  const { metadata, ...rest } = manifest;
+  const marks = ["labels", "annotations"].flatMap((field) =>
+    Object.entries(objectAt(metadata, field) ?? {})
+      .filter(([key]) => !OURS.has(key))
+      .map(([key, value]) => ({ value, has: valueAt(live, "metadata", field, key) })),
+  );
+  return contains(live, rest) && marks.every(({ value, has }) => isJsonEqual(value, has));
+}
+
+/** What is said to us is no value of the object. */
+const OURS: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
+
+function contains(live: Json | undefined, wanted: Json): boolean {
+  if (isJsonList(wanted)) {
+    return (
+      isJsonList(live) &&
+      live.length === wanted.length &&
+      wanted.every((item, index) => contains(live[index], item))
+    );
+  }
+  if (!isJsonObject(wanted)) return isJsonEqual(live, wanted);
+  return Object.entries(wanted).every(([key, value]) => contains(valueAt(live, key), value));
+}
+
+/** Whether the last applied intent is what Git wants, whatever is still to be noted about its sources. */
+export function carriesWanted({
+  lastApplied,
+  restart,
+  wanted,
+}: Pick<ObjectCase, "lastApplied" | "restart" | "wanted">): boolean {
+  if (lastApplied.kind !== "known") return false;
+  return (restart.record ?? lastApplied.intent).hash === wanted.hash;
+}
+
+/** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
+export function isSettledByOthers(item: ObjectCase | undefined): boolean {
+  if (item?.live === undefined || !isLeftAlone(item)) return false;
+  const known = answers.get(item) ?? carriesManifest(item.live, item.wanted.expected);
+  answers.set(item, known);
+  return known;
+}
+
+/** Of cases that somebody still holds: each edge to an object asks again. */
+const answers = new WeakMap<ObjectCase, boolean>();
+
+/** Nothing of it is written, whatever Git wants. */
+export function isLeftAlone({ mode, skipping }: ObjectCase): boolean {
+  return mode.mode === "observe" || skipping.skip !== undefined;
+}

@@ -1,0 +1,77 @@
+import { isHookTask } from "../../hooks/annotations.ts";
+import { cannotStart, statusOf } from "../../hooks/task.ts";
+import { textAt } from "../../object/json.ts";
+import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
+import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
+import { isFresh, type World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
+import { findKeepingMark } from "../policy/keep.ts";
+
+/** The deletes that delete policies and TTLs ask for. They bypass the prune limit, because Git still has the objects. */
+export function planHookDeletes(world: World): readonly OrphanPlan[] {
+  const { nowMs } = world.look;
+  return [...world.cases.values()].flatMap((item): OrphanPlan[] => {
+    const {
+      ref,
+      live,
+      hook,
+      memory: { refused },
+    } = item;
+    if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
+    if (!isDeletable(item) || findKeepingMark(live) !== undefined) return [];
+    const plan = {
+      ref,
+      hook: true,
+      behind: [],
+      lookAgainAtMs: undefined,
+      step: undefined,
+    } as const;
+    if (refused?.intentHash === DELETE_HASH && nowMs < refused.retryAtMs) {
+      return [{ ...plan, action: "hold", reason: refused.refusal.message }];
+    }
+    const step = { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), after: [] };
+    const reason = "the hook has finished, and its delete policy or TTL removes it";
+    return [{ ...plan, action: "prune", reason, step: isTerminating(live) ? undefined : step }];
+  });
+}
+
+function isDeletable({ isMember, mode, skipping }: ObjectCase): boolean {
+  return isMember && mode.mode === "enforce" && skipping.skip === undefined;
+}
+
+/** Why no orphan may be pruned yet: the previous version is in use until the hooks before the rollout have completed. */
+export function findHookHold({ cases }: World): string | undefined {
+  const open = [...cases.values()].find(
+    ({ manifest: { hook }, ended }) =>
+      hook?.isTask === true && hook.phase !== "post" && ended !== "complete",
+  );
+  return open && `waits for the hook ${open.key} to complete`;
+}
+
+/** Unfinished runs that a task must not overlap: its own, and those of hooks that Git has since renamed or removed. */
+export function findEarlierRuns(item: ObjectCase, world: World): readonly ObjectId[] {
+  const orphans =
+    activeOrphans.get(world) ??
+    [...world.look.members]
+      .filter((key) => !world.cases.has(key))
+      .flatMap((key) => findActiveTask(key, world) ?? []);
+  activeOrphans.set(world, orphans);
+  const own = findActiveTask(item.key, world);
+  return own === undefined ? orphans : [own, ...orphans];
+}
+
+const activeOrphans = new WeakMap<World, readonly ObjectId[]>();
+
+/** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
+export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefined {
+  const sighting = world.look.sightings.get(key);
+  if (sighting?.kind !== "present") return undefined;
+  const { object } = sighting;
+  if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
+    return undefined;
+  }
+  const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
+  const pods = ref.id.kind === "Pod" ? [object] : (world.look.readings.get(key)?.pods ?? []);
+  return pods.length > 0 && pods.every(cannotStart) && isFresh(world, [ref]) ? undefined : ref.id;
+}

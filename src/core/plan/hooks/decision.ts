@@ -1,0 +1,93 @@
+import { type Hook, isHookTask } from "../../hooks/annotations.ts";
+import { RETRY_KEY } from "../../hooks/state.ts";
+import { stackObjectName } from "../../inventory/stack-object-name.ts";
+import { assessHealth } from "../../rollout/assess-health.ts";
+import type { Blocker } from "../../rollout/blocker.ts";
+import { decideObject, findBackOff } from "../apply/object-decision.ts";
+import { planStep } from "../apply/step.ts";
+import { findStop } from "../apply/stop.ts";
+import type { World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { decideGates } from "../gates/gates.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
+import { describePlan } from "../result/object-plan.ts";
+import { findEarlierRuns } from "./cleanup.ts";
+
+/** A post hook waits for every main object, and the status has a size limit. */
+const BLOCKERS_MAX = 20;
+
+/** Plans one hook. A task is only ever created or deleted: it is never updated, and it has no drift. */
+export function decideHook(item: ObjectCase, hook: Hook, world: World): ObjectPlan {
+  const plan = planHook(item, world);
+  const deleteAtMs = item.hook?.deleteAtMs ?? 0;
+  const message = `${hook.phase} phase, on ${hook.occasions.join(" and ")}`;
+  const isSettled = plan.phase === "Done" || plan.phase === "Ready";
+  return {
+    ...plan,
+    blockers: plan.blockers.slice(0, BLOCKERS_MAX),
+    conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...plan.conditions],
+    lookAgainAtMs: deleteAtMs > world.look.nowMs ? deleteAtMs : plan.lookAgainAtMs,
+  };
+}
+
+function planHook(item: ObjectCase, world: World): ObjectPlan {
+  const status = item.hook?.status;
+  if (status === "managed" || item.mode.mode === "off") return decideObject(item, world);
+  if (status === "pending") return planRun(item, world);
+  const plan = describePlan(item, world, NOTHING_DECIDED);
+  if (item.ended !== "failed") return { ...plan, conditions: [] };
+  const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(world.look.rules.name)} to a new value`;
+  const message = `${describeFailure(item, world)}; ${retry}`;
+  return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };
+}
+
+function describeFailure({ hook, key }: ObjectCase, { look }: World): string {
+  if (hook?.status === "lost") return "the hook was deleted before its outcome was recorded";
+  const reading = look.readings.get(key);
+  const health = reading && assessHealth(reading);
+  return health?.kind === "failed" ? `the hook failed (${health.message})` : "the hook failed";
+}
+
+function planRun(item: ObjectCase, world: World): ObjectPlan {
+  const decision =
+    findStop(item, world) ?? findObstacle(item, world) ?? decideReplacement(item, world);
+  return decision === undefined
+    ? decideObject(item, world)
+    : describePlan(item, world, { ...NOTHING_DECIDED, ...decision });
+}
+
+function findObstacle(item: ObjectCase, world: World): Partial<Decision> | undefined {
+  if (item.skipping.skip !== undefined) return { isSkipped: true };
+  if (item.live !== undefined && !item.isMember && !isHookTask(item.live)) {
+    const message = `${item.key} already exists and is not a hook; delete it or rename the hook`;
+    return { refusal: { code: "not-ours", message, retry: "after-change" } };
+  }
+  const blockers = findEarlierRuns(item, world).map(
+    (to): Blocker => ({
+      to,
+      gate: "ready",
+      origin: "hook:earlier-run",
+      reason: "NotReady",
+      want: "finished",
+      have: "an earlier run has not finished",
+    }),
+  );
+  return blockers.length === 0 ? undefined : { blockers };
+}
+
+/** The previous run and its logs stay until the next run may start. A later pass creates that one. */
+function decideReplacement(item: ObjectCase, world: World): Partial<Decision> | undefined {
+  if (item.live === undefined) return undefined;
+  const write = { kind: "change", intent: item.wanted } as const;
+  const refusal = findBackOff(item, write, world);
+  if (refusal !== undefined) return { refusal };
+  const { blockers, isAsking, after } = decideGates(item, world, {
+    kind: "change",
+    body: item.wanted.body,
+    isMadeAnew: true,
+  });
+  if (blockers.length > 0) return { blockers };
+  const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, world.look);
+  return { isAsking, step: { ...step, why: "recreate", transfer: [], stays: [], releases: [] } };
+}

@@ -1,0 +1,86 @@
+import { findComponents } from "../../graph/find-components.ts";
+import { groupBy } from "../../graph/group-by.ts";
+import { makeEdge } from "../../graph/make-edge.ts";
+import { nameCycles } from "../../graph/name-cycles.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { compareText } from "../../ownership/compare-text.ts";
+import type { Sibling } from "../model/look.ts";
+import type { LiveDependent } from "./dependents.ts";
+
+/** Orphans each of which depends on all others by some way: none can go first, so they go together. */
+export interface OrphanKnot {
+  /** Sorted. */
+  readonly keys: readonly ObjectKey[];
+  /** A cycle in it: `A → B (origin) → A (origin)`. */
+  readonly text: string;
+}
+
+/**
+ * The knots of the orphans that are to go, by member. Git refuses a cycle; two commits, of which the second drops what the first
+ * had, may leave one all the same, and so may two tools that wrote the same object.
+ *
+ * @param going The orphans that nothing keeps, by key.
+ */
+export function findOrphanKnots(
+  going: ReadonlyMap<ObjectKey, ObjectId>,
+  dependents: ReadonlyMap<ObjectKey, readonly LiveDependent[]>,
+): ReadonlyMap<ObjectKey, OrphanKnot> {
+  const edges = [...going].flatMap(([key, target]) =>
+    (dependents.get(key) ?? [])
+      .filter(({ id }) => going.has(objectKey(id)))
+      .map(({ id, origin }) =>
+        makeEdge({ dependent: id, target, gate: { kind: "exists" }, origin }),
+      ),
+  );
+  const edgesFrom = groupBy(
+    edges.toSorted((a, b) => compareText(objectKey(a.target), objectKey(b.target))),
+    ({ dependent }) => objectKey(dependent),
+  );
+  const successors = new Map(
+    [...going.keys()].map((key) => {
+      const targets = (edgesFrom.get(key) ?? []).map(({ target }) => objectKey(target));
+      return [key, targets] as const;
+    }),
+  );
+  const knots = findComponents(successors).filter(({ length }) => length > 1);
+  return new Map(
+    knots.flatMap((members) => {
+      const keys = members.toSorted(compareText);
+      const [cycle] = nameCycles(keys, (key) => edgesFrom.get(key) ?? []);
+      return keys.map((key) => [key, { keys, text: cycle?.text ?? "" }] as const);
+    }),
+  );
+}
+
+/** By orphan that would go but for these: what it waits for. */
+type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
+
+/**
+ * Orphans that go although orphans of other stacks depend on them: each of those waits, by whatever way, for this one, and for nobody
+ * else. Of such a knot the first in text order goes, then the next: each stack comes to that by itself, from what the others' last
+ * passes waited for.
+ *
+ * @param own All orphans of this stack that nothing keeps.
+ */
+export function findKnotFirsts(own: Waiting, siblings: readonly Sibling[]): ReadonlySet<ObjectKey> {
+  const waiting = new Map([...siblings.flatMap(findWaiting), ...own]);
+  const successors = new Map(
+    [...waiting].map(([key, on]) => [key, on.filter((each) => waiting.has(each))] as const),
+  );
+  const knots = findComponents(successors).filter((members) => {
+    const within = new Set(members);
+    return members.every((key) => waiting.get(key)?.every((each) => within.has(each)) === true);
+  });
+  const firsts = knots.flatMap((members) => members.toSorted(compareText).slice(0, 1));
+  return new Set(firsts.filter((key) => (own.get(key) ?? []).length > 0));
+}
+
+/** What Git has there by now does not go, whatever its stack's last pass said. */
+function findWaiting({
+  keys,
+  waiting,
+  readings,
+}: Sibling): readonly [ObjectKey, readonly ObjectKey[]][] {
+  if (keys === undefined) return [];
+  return [...waiting].filter(([key]) => !keys.has(key) && readings?.has(key) === true);
+}

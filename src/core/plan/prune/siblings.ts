@@ -1,0 +1,170 @@
+import { resolveCatalogue } from "../../graph/association-catalogue.ts";
+import { findEdges } from "../../graph/find-edges.ts";
+import type { GraphObject } from "../../graph/graph-object.ts";
+import { indexObjects } from "../../graph/object-set.ts";
+import type { JsonObject } from "../../object/json.ts";
+import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import {
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../object/object-id.ts";
+import { assessHealth } from "../../rollout/assess-health.ts";
+import type { RolloutReading } from "../../rollout/rollout-reading.ts";
+import { isOrderOnly } from "../context/live-edges.ts";
+import { ask, type World } from "../context/world.ts";
+import { type Hearing, isOfSibling, type Look, type Sibling } from "../model/look.ts";
+
+/** A live object of another stack that uses an orphan, or may do so. */
+export interface SiblingUse {
+  readonly target: ObjectKey;
+  readonly by: ObjectKey;
+  readonly stack: string;
+  /** What the orphan waits for. */
+  readonly reason: string;
+}
+
+interface Orphan {
+  readonly ref: { readonly id: ObjectId };
+  readonly object: JsonObject;
+}
+
+/**
+ * Who of the other stacks uses the orphans, by what their last looks saw. One commit may drop an object here and its use there; until
+ * that is rolled out there, it is in use.
+ */
+export function findSiblingUse(
+  { look, cases }: World,
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly SiblingUse[] {
+  return look.siblings.flatMap((sibling) => {
+    const live = [...(sibling.readings ?? [])].filter(
+      ([key, { object }]) => isOfSibling(object, sibling) && !orphans.has(key) && !cases.has(key),
+    );
+    if (live.length === 0) return [];
+    const readings = live.map(([, reading]) => reading);
+    const named = findNamed(sibling, readings, orphans);
+    const known = new Set(named.map(pairOf));
+    const running = findRunning(sibling, readings, orphans);
+    return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
+  });
+}
+
+function pairOf({ target, by }: SiblingUse): string {
+  return `${target}\n${by}`;
+}
+
+function findNamed(
+  { name, associations }: Sibling,
+  readings: readonly RolloutReading[],
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly SiblingUse[] {
+  const live = readings.map(({ object }) => graphObject(object));
+  const gone = [...orphans.values()].map(({ object }) => graphObject(object));
+  const { edges } = findEdges(indexObjects([...live, ...gone]), resolveCatalogue(associations));
+  return edges.flatMap((edge): SiblingUse[] => {
+    const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
+    const isUse = orphans.has(target) && !orphans.has(dependent);
+    if (!isUse || edge.informational || isOrderOnly(edge)) return [];
+    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${edge.origin})`;
+    return [{ target, by: dependent, stack: name, reason }];
+  });
+}
+
+/** What a pod may use of its namespace while its workload's template does not name it any more. */
+const USED_BY_PODS: ReadonlySet<string> = new Set([
+  "ConfigMap",
+  "PersistentVolumeClaim",
+  "Secret",
+  "ServiceAccount",
+]);
+
+function findRunning(
+  { name }: Sibling,
+  readings: readonly RolloutReading[],
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
+): readonly SiblingUse[] {
+  const used = [...orphans].filter(
+    ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
+  );
+  if (used.length === 0) return [];
+  return readings.filter(isRolling).flatMap(({ object }) => {
+    const id = idOf(object);
+    const by = objectKey(id);
+    const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
+    return used
+      .filter(([, { ref }]) => ref.id.namespace === id.namespace)
+      .map(([target]) => ({ target, by, stack: name, reason }));
+  });
+}
+
+function isRolling(reading: RolloutReading): boolean {
+  const { object } = reading;
+  const runsPods = workloadFamilyOf(object) !== undefined || isElasticKind(object);
+  return runsPods && assessHealth(reading).kind !== "ok";
+}
+
+function graphObject(object: JsonObject): GraphObject {
+  const id = idOf(object);
+  return { id, body: object, where: objectKey(id) };
+}
+
+/** How long the repositories of other stacks are left alone when one of them cannot be known, in milliseconds. */
+const UNKNOWN_MS = 30_000;
+
+/** Why an orphan that is free to go otherwise may be another stack's by now. */
+interface Unheard {
+  readonly reason: string;
+  /** The stack of which nobody knows what it has. */
+  readonly behind: readonly string[];
+  readonly lookAgainAtMs: number | undefined;
+}
+
+/**
+ * Whether the other stacks may have the orphan by now; `undefined`: they were asked for this very decision and do not. One commit
+ * may move an object from here to there, and they may not have looked since.
+ */
+export function findUnheard(ref: ObjectRef, world: World): Unheard | undefined {
+  const { siblings, heard } = world.look;
+  if (siblings.length === 0) return undefined;
+  const hearing = heard.get(objectKey(ref.id));
+  const stranger = siblings.find((each) => !isKnown(each));
+  if (hearing === undefined || !counts(hearing, stranger, world.look)) {
+    ask(world, { ask: "siblings", ref });
+    return {
+      reason: "checking whether another stack uses it",
+      behind: [],
+      lookAgainAtMs: undefined,
+    };
+  }
+  if (stranger === undefined) return undefined;
+  return {
+    reason: explainStranger(stranger),
+    behind: [stranger.name],
+    lookAgainAtMs: hearing.atMs + UNKNOWN_MS,
+  };
+}
+
+/** Before the brake counts an orphan it has to be known once whether it only moves. */
+export function askOnce(ref: ObjectRef, world: World): void {
+  const { siblings, heard } = world.look;
+  if (siblings.length === 0 || heard.has(objectKey(ref.id))) return;
+  ask(world, { ask: "siblings", ref });
+}
+
+function isKnown({ keys, readings }: Sibling): boolean {
+  return keys !== undefined && readings !== undefined;
+}
+
+function explainStranger({ name, keys }: Sibling): string {
+  return keys === undefined
+    ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
+    : `it may be used by stack ${name}, which has not read the cluster yet`;
+}
+
+/** What was heard before is good for holding. */
+function counts(hearing: Hearing, stranger: Sibling | undefined, { nowMs }: Look): boolean {
+  return hearing.isNow || (stranger !== undefined && nowMs - hearing.atMs < UNKNOWN_MS);
+}

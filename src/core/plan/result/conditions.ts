@@ -1,0 +1,225 @@
+import { CONTROL_KEYS } from "../../control-keys.ts";
+import type { JsonObject } from "../../object/json.ts";
+import { annotationOf, labelOf } from "../../object/live-object.ts";
+import { objectKey } from "../../object/object-id.ts";
+import { readablePath } from "../../report/readable-path.ts";
+import { shortText } from "../../report/short-text.ts";
+import type { ConditionStatus } from "../../report/status-document.ts";
+import type { VersionReading } from "../../rollout/running-versions.ts";
+import { explainSkip } from "../../wording/explain-skip.ts";
+import { carriesWanted } from "../desired/live-match.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { findReverted, isRevertAsked, scopeOf } from "../drift/revert.ts";
+import { LOST_RACES_MAX, type Look, type StackRules } from "../model/look.ts";
+import { isBeside } from "../model/plan.ts";
+import { findKeepingFault } from "../policy/keep.ts";
+import { findOtherAgent } from "../policy/other-agent.ts";
+import type { Decision } from "./decision.ts";
+import { describeRestart } from "./restarts.ts";
+
+type Condition = Pick<ConditionStatus, "type" | "message">;
+
+/** What is to be known of an object beside its phase. */
+export function describeConditions(
+  item: ObjectCase,
+  decision: Decision,
+  { look, versions }: { readonly look: Look; readonly versions: VersionReading | undefined },
+): readonly Condition[] {
+  return [
+    ...emptyConditions(versions),
+    ...overrideConditions(decision),
+    ...driftConditions(decision),
+    ...leftBehindConditions(item),
+    ...unsettledConditions(item, decision),
+    ...skipConditions(item, look.rules),
+    ...requestConditions(item, decision),
+    ...misreadConditions(item),
+    ...otherAgentConditions(item),
+    ...unmarkedConditions(item, decision),
+    ...describeRestart(item, decision, look),
+  ];
+}
+
+/** Who set it and until when; and what was meant to skip it and does not. */
+function skipConditions(item: ObjectCase, rules: StackRules): readonly Condition[] {
+  if (item.mode.mode === "off") return [];
+  const { skip, notes } = item.skipping;
+  const inGit = rules.skipLabels
+    .filter((key) => labelOf(item.manifest.body, key) !== undefined)
+    .map((key) => `label ${key} is ignored in Git; set it on the live object`);
+  const words = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...inGit];
+  if (words.length === 0) return [];
+  const type = skip === undefined ? "SkipIgnored" : "Skipped";
+  return [{ type, message: words.join("; ") }];
+}
+
+/** Two agents on one object write against each other: the other one has to be told to stop. */
+function otherAgentConditions({ live, manifest, mode, owner }: ObjectCase): readonly Condition[] {
+  if (mode.mode === "off" || live === undefined) return [];
+  const agent = findOtherAgent(live, manifest.body);
+  if (agent === undefined) return [];
+  const verb = owner.kind === "ours" ? "still manages" : "manages";
+  const how = agent.command === "" ? "" : `: ${agent.command}`;
+  const message = `${agent.name} ${verb} it; suspend that tool first, or the two will overwrite each other${how}`;
+  return [{ type: "OtherAgent", message }];
+}
+
+/** What does not carry our label is no member: when Git drops it nobody would know of it. */
+function unmarkedConditions(item: ObjectCase, decision: Decision): readonly Condition[] {
+  const { lastApplied, live, mode, owner, skipping } = item;
+  const isLeft = mode.mode !== "enforce" || skipping.skip !== undefined || owner.kind === "other";
+  if (live === undefined || isLeft || lastApplied.kind !== "known") return [];
+  // Somebody took it off, and it is put back: that is told as a difference.
+  const isPutBack = decision.step !== undefined || decision.drift.found.length > 0;
+  if (isPutBack || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
+  const message =
+    "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
+  return [{ type: "Unmarked", message }];
+}
+
+function requestConditions(item: ObjectCase, decision: Decision): readonly Condition[] {
+  if (item.mode.mode === "off") return [];
+  const message = explainRequest(item, decision);
+  return message === undefined ? [] : [{ type: "RevertRequested", message }];
+}
+
+/** A word of ours that is not understood must not look as if it were heeded. */
+function misreadConditions(item: ObjectCase): readonly Condition[] {
+  if (item.mode.mode === "off") return [];
+  const words = findMisread(item);
+  return words.length === 0 ? [] : [{ type: "NotUnderstood", message: words.join("; ") }];
+}
+
+/** Gates on it count the version of its spec: nobody should have to guess why they are open. */
+function emptyConditions(versions: VersionReading | undefined): readonly Condition[] {
+  if (versions?.nothingRuns !== true) return [];
+  const message = "it is scaled to 0; gates use the version in its live spec";
+  return [{ type: "NothingRuns", message }];
+}
+
+function overrideConditions(decision: Decision): readonly Condition[] {
+  return decision.overrides.map(({ to, gate, detail }) => ({
+    type: "VersionOverridden",
+    message: `${objectKey(to)} (${gate}) is allowed by unknownVersion: ${detail}`,
+  }));
+}
+
+/** What nobody writes stays as it is, also when Git has moved on: that is to be seen. */
+function leftBehindConditions(item: ObjectCase): readonly Condition[] {
+  const { live, mode, restart, skipping } = item;
+  const isSkipped = skipping.skip !== undefined;
+  const isLeft = live !== undefined && (isSkipped || mode.mode === "create-only");
+  if (!isLeft || carriesWanted(item) || restart.isAlone) return [];
+  const why = isSkipped ? "it is skipped" : "mode create-only never updates it";
+  return [{ type: "Drifted", message: `it differs from Git; ${why}` }];
+}
+
+/** What keeps it out of sync although nothing of it is known to differ. Race after race lost says more (`describeFight`). */
+function unsettledConditions({ memory }: ObjectCase, { drift }: Decision): readonly Condition[] {
+  if (memory.lostRaces >= LOST_RACES_MAX || !drift.isUnsettled) return [];
+  const message = "it was modified during the drift check; drift is unknown until the next pass";
+  return [{ type: "Drifted", message }];
+}
+
+function driftConditions(decision: Decision): readonly Condition[] {
+  const values = decision.drift.found.filter((each) => each.concerns === "value");
+  const [first] = values;
+  if (first === undefined) return [];
+  const more = values.length > 1 ? ` and ${values.length - 1} more` : "";
+  return [
+    {
+      type: "Drifted",
+      message: `${readablePath(first.drift.path)} is ${first.drift.class}${more}`,
+    },
+  ];
+}
+
+/**
+ * The decision with the answer to a request for a revert: the annotation goes with the write that takes everything back that was
+ * asked for, or alone when there is nothing to take back. Else it stays, so that a request is never lost.
+ */
+export function answerRequest(item: ObjectCase, decision: Decision): Decision {
+  const { live, ref, request } = item;
+  if (live === undefined || request?.scope === undefined) return decision;
+  if (decision.isAsking || decision.waitsForLook || !isAnswered(item, decision)) return decision;
+  return { ...decision, answer: { ref, live } };
+}
+
+function isAnswered(item: ObjectCase, { drift, step }: Decision): boolean {
+  if (step !== undefined && !isBeside(step)) return step.why !== "recreate";
+  // Nobody knows what there would be to go back to, or whether anything differs.
+  const isKnown = item.lastApplied.kind === "known" && drift.refusal === undefined;
+  return isKnown && !drift.isUnsettled && findReverted(drift, scopeOf(item)).length === 0;
+}
+
+/** Why a request that stands on the live object is not answered in this pass, or that it is, in words. */
+function explainRequest(item: ObjectCase, decision: Decision): string | undefined {
+  const { request } = item;
+  if (request?.scope === undefined) return undefined;
+  const who = request.by === "" ? "somebody" : request.by;
+  const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
+  const asks = `${who} requested a revert of ${what}`;
+  return `${asks}: ${outcomeOf(item, decision)}`;
+}
+
+function outcomeOf(item: ObjectCase, decision: Decision): string {
+  if (decision.isSkipped) return "deferred while the object is skipped";
+  if (decision.step !== undefined && !isBeside(decision.step)) return "reverting now";
+  if (decision.answer !== undefined) return "there is no drift to revert";
+  if (decision.blockers.length > 0) return "it waits for a gate";
+  const isUnknown = isRevertAsked(item) && item.lastApplied.kind !== "known";
+  return isUnknown
+    ? "the last applied state is unknown, so there is nothing to revert to"
+    : "deferred until the object can be updated";
+}
+
+const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver, version } =
+  CONTROL_KEYS;
+
+/** Annotations that count in Git only. */
+const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
+
+const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
+
+/**
+ * What somebody wrote on the live object under a key of ours and what says nothing as it stands there, each in words with what is
+ * expected. None of it is drift, so nothing else would ever tell. Skips have notes of their own (`findSkip`).
+ */
+function findMisread(
+  item: Pick<ObjectCase, "live" | "manifest" | "lastApplied" | "request" | "isOwnedByOther">,
+): readonly string[] {
+  const { live, request, isOwnedByOther } = item;
+  if (live === undefined || isOwnedByOther) return [];
+  const fault = request?.fault ?? "";
+  const keeping = findKeepingFault(live);
+  return [
+    ...(fault === "" ? [] : [fault]),
+    ...(keeping === undefined ? [] : [keeping]),
+    ...findGitOnly(item, live),
+    ...findMisplaced(live),
+  ];
+}
+
+function findGitOnly(
+  { manifest, lastApplied }: Pick<ObjectCase, "manifest" | "lastApplied">,
+  live: JsonObject,
+): readonly string[] {
+  // What an earlier commit of ours says there is not known.
+  if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
+  const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.intent.body] : [])];
+  return GIT_ONLY.flatMap((key) => {
+    const value = annotationOf(live, key);
+    const isOurs = ours.some((each) => annotationOf(each, key) !== undefined);
+    if (value === undefined || isOurs) return [];
+    return [
+      `annotation ${key} is "${shortText(value)}" on the live object, where it has no effect; set it in Git`,
+    ];
+  });
+}
+
+function findMisplaced(live: JsonObject): readonly string[] {
+  const labels = ANNOTATIONS.filter((key) => labelOf(live, key) !== undefined);
+  const words = labels.map((key) => `label ${key} has no effect; set it as an annotation`);
+  if (annotationOf(live, skip) === undefined) return words;
+  return [...words, `annotation ${skip} has no effect; set it as a label`];
+}

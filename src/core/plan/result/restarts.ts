@@ -1,0 +1,89 @@
+import { formatTime } from "../../object/format-time.ts";
+import type { ConditionStatus } from "../../report/status-document.ts";
+import {
+  listSlowed,
+  noteChanged,
+  paceRules,
+  type RestartPace,
+  type SlowedSource,
+} from "../../restart/restart-pace.ts";
+import { countText } from "../../wording/count-text.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import type { Look } from "../model/look.ts";
+import type { Decision } from "./decision.ts";
+
+/** That its pods are to restart because a source changed, and what that waits for. */
+export function describeRestart(
+  { mode, restart }: ObjectCase,
+  decision: Decision,
+  { isSuspended = false }: Pick<Look, "isSuspended">,
+): readonly Pick<ConditionStatus, "type" | "message">[] {
+  const names = restart.changed.length > 0 ? restart.changed : restart.foreseen;
+  if (names.length === 0) return [];
+  const why = `${listNames(names)} changed`;
+  const isLeft = isSuspended && mode.mode === "enforce";
+  const when = isLeft ? LEFT_BY_SUSPENSION : explainTime({ mode, restart }, decision);
+  const message = `${when}: ${why}`;
+  return [{ type: "RestartDue", message }];
+}
+
+const LEFT_BY_SUSPENSION = "its pods are not restarted while the stack is suspended";
+
+/** Sources that are named; the last one counts the others. */
+const NAMES_MAX = 3;
+
+function listNames(names: readonly string[]): string {
+  const more = names.length - NAMES_MAX;
+  const shown = names.slice(0, NAMES_MAX).join(", ");
+  return more > 0 ? `${shown} and ${more} more` : shown;
+}
+
+function explainTime(
+  { mode, restart }: Pick<ObjectCase, "mode" | "restart">,
+  decision: Decision,
+): string {
+  if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
+  if (decision.isSkipped) return "its pods are not restarted while it is skipped";
+  if (restart.changed.length === 0) return "its pods restart after this change is applied";
+  if (restart.putOffUntilMs !== undefined) {
+    return `its pods restart again at ${formatTime(restart.putOffUntilMs)} (rate-limited)`;
+  }
+  if (restart.waitsForRollout) return "its pods restart after the current rollout";
+  if (!restart.isDue) return "its pods restart after a short wait for further changes";
+  return decision.step === undefined
+    ? "its pods restart as soon as it can be updated"
+    : "its pods restart now";
+}
+
+/** What it means for a workload's plan that its sources change too often. */
+interface PaceDescription {
+  readonly conditions: readonly Pick<ConditionStatus, "type" | "message">[];
+  /** When time alone changes something. */
+  readonly lookAgainAtMs: number | undefined;
+  readonly learned: RestartPace;
+}
+
+/** Whether a source restarts the workload too often: told until it was quiet for a window. */
+export function describePace(
+  { memory, restart }: Pick<ObjectCase, "memory" | "restart">,
+  { rules, nowMs }: Look,
+): PaceDescription {
+  const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
+  const learned = noteChanged(memory.restarts, restart.changed, at);
+  const slowed = listSlowed(learned, at);
+  const ends = slowed.flatMap(({ endsMs }) => endsMs ?? []);
+  return {
+    conditions: conditionOf(slowed),
+    lookAgainAtMs: ends.length === 0 ? undefined : Math.min(...ends),
+    learned,
+  };
+}
+
+function conditionOf([first, ...others]: readonly SlowedSource[]): PaceDescription["conditions"] {
+  if (first === undefined) return [];
+  const { source, count, firstMs } = first;
+  const who = source === "" ? "its Secrets and ConfigMaps" : source;
+  const more = others.length === 0 ? "" : `; and ${countText(others.length, "other")}`;
+  const message = `${who} restarted its pods ${countText(count, "time")} since ${formatTime(firstMs)}: further restarts are rate-limited${more}`;
+  return [{ type: "RestartsSlowed", message }];
+}

@@ -1,0 +1,248 @@
+import { CONTROL_KEYS } from "../control-keys.ts";
+import { shapeOf } from "../drift/merge-shape.ts";
+import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
+import type { Manifest } from "../manifest/manifest.ts";
+import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
+import { annotationOf } from "../object/live-object.ts";
+import { type ObjectId, objectKey } from "../object/object-id.ts";
+import type { FieldPath } from "../ownership/field-path.ts";
+import { EMPTY_SET, type FieldSet, hasPath, leavesOf, unionSets } from "../ownership/field-set.ts";
+import {
+  findAllowRule,
+  isAttributable,
+  type Standing,
+  standingOf,
+} from "../ownership/foreign-rules.ts";
+import { formatPath } from "../ownership/format-path.ts";
+import type { ManagerEntry } from "../ownership/manager-entry.ts";
+import { nameAllowRule } from "../ownership/name-allow-rule.ts";
+import { isNeverTouched } from "../ownership/never-touched.ts";
+import { ownsPath } from "../ownership/owns-path.ts";
+import { readManagerEntries } from "../ownership/read-manager-entries.ts";
+import { resolvePath, setsPath } from "../ownership/resolve-path.ts";
+import type { StackRules } from "../plan/model/look.ts";
+import { modeOf } from "../plan/model/mode.ts";
+import { explainRelease } from "../released/explain-release.ts";
+import { findRelease, type ReleasedPath } from "../released/released-path.ts";
+import { replaceReleased } from "../released/replace-released.ts";
+import type {
+  Blame,
+  FieldBlame,
+  OwnerBlame,
+  SubresourceBlame,
+  UnownedBlame,
+} from "../report/blame.ts";
+import { isSetByAgent } from "../report/is-set-by-agent.ts";
+import { maskCredentials } from "../report/mask-credentials.ts";
+import { readablePath } from "../report/readable-path.ts";
+import { redactValue } from "../report/redact-value.ts";
+import { showPath } from "../report/show-path.ts";
+
+/** What Git has of the object that somebody asks about. */
+interface GitGround {
+  /** What it was last given, with our labels and with what is released of it. */
+  readonly intent: JsonObject;
+  /** The commit that says so. */
+  readonly revision: string;
+  readonly released: readonly ReleasedPath[];
+}
+
+/** What is known of the object that somebody asks about. */
+export interface BlameInput {
+  readonly id: ObjectId;
+  readonly live: JsonObject;
+  readonly manifest: Manifest | undefined;
+  /** `undefined` when Git does not have it. */
+  readonly git: GitGround | undefined;
+  readonly rules: StackRules;
+}
+
+/** Says of each field that somebody owns who that is, since when, and by which right. Values of Secrets are masked. */
+export function describeBlame(input: BlameInput): Blame {
+  const { id, live, manifest, git, rules } = input;
+  const { entries, isStripped } = readManagerEntries(live);
+  const kept = entries.filter((entry) => standingOf(entry, rules) !== "apart");
+  const apart = entries.filter((entry) => !kept.includes(entry));
+  const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
+  const unowned =
+    git === undefined
+      ? []
+      : findUnownedReleases(git, { id, live, owned: all, isSensitive: holdsSecrets(input) });
+  return {
+    id: objectKey(id),
+    stack: rules.name,
+    inGit: manifest !== undefined,
+    mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
+    appliedRevision: shown(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    ...(git === undefined ? {} : { judgedBy: shown(git.revision) }),
+    fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept })),
+    ...(unowned.length === 0 ? {} : { unowned }),
+    subresources: apart.map(describeApart),
+    isStripped,
+  };
+}
+
+function holdsSecrets({ manifest, live }: BlameInput): boolean {
+  return isSensitive(manifest?.digest, appliedDigestOf(live));
+}
+
+interface Ground {
+  readonly input: BlameInput;
+  readonly entries: readonly ManagerEntry[];
+}
+
+function describeField(path: FieldPath, { input, entries }: Ground): FieldBlame {
+  const { id, live, git, rules } = input;
+  const intent = git?.intent;
+  const text = formatPath(path);
+  const place = { id, path: text, isSensitive: holdsSecrets(input) };
+  const found = resolvePath(live, path);
+  const wanted = intent === undefined ? undefined : valueIn(intent, path);
+  const value = found.kind === "found" ? found.value : undefined;
+  const owners = entries.filter(({ fields }) => hasPath(fields, path));
+  const hasOwn = owners.some((entry) => standingOf(entry, rules) === "own");
+  const isSetByGit = intent !== undefined && setsPath(intent, path);
+  const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
+  const release = findRelease(git?.released ?? [], text);
+  const where = { ...place, isSetByGit, hasOwn, release };
+  return {
+    path: shown(text),
+    where: readablePath(shown(text)),
+    value: redactValue(place, value),
+    setByGit: isSetByGit,
+    ...(isOther ? { desired: redactValue(place, wanted) } : {}),
+    owners: owners
+      .toSorted((a, b) => compareOwners(a, b, rules))
+      .map((entry) => describeOwner(entry, where, rules)),
+  };
+}
+
+function valueIn(body: JsonObject, path: FieldPath): Json | undefined {
+  const found = resolvePath(body, path);
+  return found.kind === "found" ? found.value : undefined;
+}
+
+function describeOwner(
+  entry: ManagerEntry,
+  where: Parameters<typeof explainOwner>[1],
+  rules: StackRules,
+): OwnerBlame {
+  return {
+    ...describeEntry(entry),
+    named: isAttributable(entry),
+    ...explainOwner(entry, where, rules),
+  };
+}
+
+function describeEntry(
+  entry: ManagerEntry,
+): Pick<OwnerBlame, "manager" | "operation" | "subresource" | "apiVersion" | "at"> {
+  const { manager, operation, subresource, apiVersion, time = "" } = entry;
+  return { manager: shown(manager), operation, subresource, apiVersion, at: time };
+}
+
+function describeApart(entry: ManagerEntry): SubresourceBlame {
+  return { ...describeEntry(entry), fields: leavesOf(entry.fields).length };
+}
+
+function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): number {
+  const own = Number(standingOf(b, rules) === "own") - Number(standingOf(a, rules) === "own");
+  if (own !== 0) return own;
+  return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
+}
+
+/** Names, keys and items are other people's text. */
+function shown(text: string): string {
+  return maskCredentials(text);
+}
+
+interface OwnedPlace {
+  readonly id: ObjectId;
+  /** Text of `formatPath`. */
+  readonly path: string;
+  readonly isSetByGit: boolean;
+  /** Our own entry owns it as well, so the value is Git's. */
+  readonly hasOwn: boolean;
+  /** What gave the path up. */
+  readonly release?: ReleasedPath | undefined;
+}
+
+/** By which right an entry owns a field, and what becomes of it. The same rules as those of drift, asked in the same order. */
+function explainOwner(
+  entry: ManagerEntry,
+  place: OwnedPlace,
+  rules: StackRules,
+): Pick<OwnerBlame, "standing" | "why"> {
+  const standing = standingOf(entry, rules);
+  if (place.release !== undefined) return explainHolder(place.release, standing);
+  if (standing === "own") return { standing, why: explainOwn(place) };
+  const isChanged = place.isSetByGit && !place.hasOwn;
+  const rule = findAllowRule(entry, { ...place, isSetByGit: isChanged }, rules);
+  if (rule !== undefined) return { standing: "allowed", why: `allowed: ${nameAllowRule(rule)}` };
+  if (!place.isSetByGit && isLeft(place, rules)) {
+    return { standing: "left", why: "ignored unless Git sets it" };
+  }
+  if (standing === "legacy") {
+    return {
+      standing,
+      why: "predates Lockstep: the next apply takes over the fields that Git sets",
+    };
+  }
+  return { standing: "foreign", why: explainForeign(place) };
+}
+
+/** Whoever holds it: the right is the path's. Ours is moved out before the next apply. */
+function explainHolder(
+  release: ReleasedPath,
+  standing: Standing,
+): Pick<OwnerBlame, "standing" | "why"> {
+  const end = standing === "own" ? "; the next sync gives up ownership" : "";
+  return { standing: "released", why: `${explainRelease(release)}${end}` };
+}
+
+function explainOwn({ path, isSetByGit }: OwnedPlace): string {
+  if (isSetByAgent(path)) return "Lockstep metadata";
+  return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
+}
+
+function isLeft({ id, path }: OwnedPlace, rules: StackRules): boolean {
+  return isNeverTouched(id, path, { revert: rules.revertPaths, labels: rules.skipLabels });
+}
+
+function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
+  if (!isSetByGit) return "foreign: Git does not set it";
+  return hasOwn ? "foreign, with the same value as Git" : "foreign: Git sets it";
+}
+
+/**
+ * Released places that Git sets and no manager owns: after we gave `replicas` up, one who writes it through `scale` is not always
+ * recorded.
+ *
+ * @param owned What the managers of the object own together.
+ */
+function findUnownedReleases(
+  git: { readonly intent: JsonObject; readonly released: readonly ReleasedPath[] },
+  seen: {
+    readonly id: ObjectId;
+    readonly live: JsonObject;
+    readonly owned: FieldSet;
+    readonly isSensitive: boolean;
+  },
+): readonly UnownedBlame[] {
+  const { id, live, owned } = seen;
+  const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
+  return replaceReleased(git.intent, how)
+    .places.filter(({ path }) => !ownsPath(owned, path, owned))
+    .map(({ path, value: wanted, by }) => {
+      const text = formatPath(path);
+      const found = resolvePath(live, path);
+      const place = { id, path: text, isSensitive: seen.isSensitive };
+      return {
+        path: showPath(text),
+        where: readablePath(showPath(text)),
+        value: redactValue(place, found.kind === "found" ? found.value : undefined),
+        desired: redactValue(place, wanted),
+        why: explainRelease(by),
+      };
+    });
+}
