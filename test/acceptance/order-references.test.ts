@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { refreshTip, takeRevision } from "../../src/agent/source/tracker.ts";
-import { describeGraph } from "../../src/core/graph/describe-graph.ts";
+import { describeGraph } from "../../src/core/graph/document.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../src/core/object/json.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { type ElasticKind, elasticId, elasticObject } from "../support/elastic-objects.ts";

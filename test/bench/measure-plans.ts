@@ -1,4 +1,4 @@
-import { buildGraph } from "../../src/core/graph/build-graph.ts";
+import { buildGraph } from "../../src/core/graph/graph.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { decide } from "../support/decide.ts";

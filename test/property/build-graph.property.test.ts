@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { buildGraph } from "../../src/core/graph/build-graph.ts";
-import { describeGraph } from "../../src/core/graph/describe-graph.ts";
-import type { Edge, Graph } from "../../src/core/graph/edge.ts";
-import { findComponents } from "../../src/core/graph/find-components.ts";
-import { parseAfter } from "../../src/core/graph/parse-after.ts";
-import { renderGraph } from "../../src/core/graph/render-graph.ts";
+import { parseAfter } from "../../src/core/graph/annotations/after.ts";
+import { renderGraph } from "../../src/core/graph/diagram.ts";
+import { describeGraph } from "../../src/core/graph/document.ts";
+import { buildGraph } from "../../src/core/graph/graph.ts";
+import type { Edge, Graph } from "../../src/core/graph/model/edge.ts";
+import { findComponents } from "../../src/core/graph/order/components.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";

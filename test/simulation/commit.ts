@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { Association } from "../../src/core/graph/association.ts";
-import { buildGraph } from "../../src/core/graph/build-graph.ts";
+import type { Association } from "../../src/core/graph/associations/catalogue.ts";
+import { buildGraph } from "../../src/core/graph/graph.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";

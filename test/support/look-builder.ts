@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { buildGraph } from "../../src/core/graph/build-graph.ts";
+import { buildGraph } from "../../src/core/graph/graph.ts";
 import { isMember } from "../../src/core/inventory/is-member.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";

@@ -1,4 +1,4 @@
-import type { Graph } from "../../src/core/graph/edge.ts";
+import type { Graph } from "../../src/core/graph/model/edge.ts";
 import { objectKey, parseObjectId } from "../../src/core/object/object-id.ts";
 import type { DriftReport, ReportEntry } from "../../src/core/report/drift-report.ts";
 import { driftStatus } from "./status-builder.ts";

@@ -1,5 +1,4 @@
-import type { Edge, Gate } from "../../src/core/graph/edge.ts";
-import { makeEdge } from "../../src/core/graph/make-edge.ts";
+import { type Edge, type Gate, makeEdge } from "../../src/core/graph/model/edge.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import type { Blocker, Verdict } from "../../src/core/rollout/blocker.ts";

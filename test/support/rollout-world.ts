@@ -1,5 +1,4 @@
-import type { Edge } from "../../src/core/graph/edge.ts";
-import { makeEdge } from "../../src/core/graph/make-edge.ts";
+import { type Edge, makeEdge } from "../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { ObjectId } from "../../src/core/object/object-id.ts";
 import { checkSkew } from "../../src/core/rollout/check-skew.ts";

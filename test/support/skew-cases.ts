@@ -1,4 +1,4 @@
-import type { Edge } from "../../src/core/graph/edge.ts";
+import type { Edge } from "../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { checkSkew } from "../../src/core/rollout/check-skew.ts";
 import type { EdgeEnd } from "../../src/core/rollout/edge-end.ts";

@@ -1,5 +1,5 @@
-import { indexLabels, type LabelIndex, selectByLabels } from "../../core/graph/label-index.ts";
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
+import { indexLabels, type LabelIndex, selectByLabels } from "../../core/object/label-index.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { podSelectionOf } from "../../core/rollout/pod-selector.ts";

@@ -3,15 +3,15 @@ import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import { explainUnnamed } from "../../core/restart/describe-sources.ts";
-import { findSources } from "../../core/restart/find-sources.ts";
-import { isLabelled, restartChoice, templateOf } from "../../core/restart/restart-rules.ts";
+import { isLabelled, restartChoice, templateOf } from "../../core/restart/rules.ts";
+import { explainUnnamed } from "../../core/restart/source-report.ts";
 import {
   listKey,
   type SourceReading,
   type SourceView,
   sourceId,
 } from "../../core/restart/source-view.ts";
+import { findSources } from "../../core/restart/sources.ts";
 import type { FollowingState, Selection } from "../../ports/cluster-port.ts";
 import type { SourceMemory, Stack } from "../reconcile/reconciler.ts";
 import { namedSelection } from "../runtime/selections.ts";

@@ -3,7 +3,7 @@ import { modeOf } from "../../core/plan/model/mode.ts";
 import type { Problem } from "../../core/problem.ts";
 import type { StackConsumers } from "../../core/report/consumers.ts";
 import type { RefusalStatus } from "../../core/report/status-document.ts";
-import { describeConsumers } from "../../core/restart/describe-consumers.ts";
+import { describeConsumers } from "../../core/restart/consumers.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { refreshTip, takeRevision } from "../source/tracker.ts";
 

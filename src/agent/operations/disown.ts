@@ -9,7 +9,7 @@ import {
   planDisown,
   WAVE_FINALIZER,
   type WaveOwner,
-} from "../../core/restart/plan-disown.ts";
+} from "../../core/restart/disown.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 
 /** How often it is tried again after somebody else wrote the source. */

@@ -1,7 +1,7 @@
 import pLimit from "p-limit";
 import { ClusterError } from "../../core/cluster-error.ts";
 import { CONTROL_KEYS } from "../../core/control-keys.ts";
-import { findDependentKinds } from "../../core/graph/find-dependent-kinds.ts";
+import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
 import { APPLY_SET_KEYS } from "../../core/inventory/apply-set.ts";
 import { readParent } from "../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../core/object/json.ts";

@@ -1,4 +1,4 @@
-import type { Graph } from "../../core/graph/edge.ts";
+import type { Graph } from "../../core/graph/model/edge.ts";
 import type { DriftReport } from "../../core/report/drift-report.ts";
 import { parseReport } from "../../core/report/parse-report.ts";
 import { planReport, type ReportDecision } from "../../core/report/plan-report.ts";

@@ -1,6 +1,6 @@
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { describeGraph } from "../../core/graph/describe-graph.ts";
-import type { Graph } from "../../core/graph/edge.ts";
+import { describeGraph } from "../../core/graph/document.ts";
+import type { Graph } from "../../core/graph/model/edge.ts";
 import { maskCredentials } from "../../core/report/mask-credentials.ts";
 import type {
   PageDocument,

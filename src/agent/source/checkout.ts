@@ -1,6 +1,5 @@
-import type { Association } from "../../core/graph/association.ts";
-import { buildGraph } from "../../core/graph/build-graph.ts";
-import type { PodTemplates } from "../../core/graph/find-pod-specs.ts";
+import type { Association } from "../../core/graph/associations/catalogue.ts";
+import { buildGraph } from "../../core/graph/graph.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
 import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
@@ -16,6 +15,7 @@ import type {
 import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import type { Parsed, Problem } from "../../core/problem.ts";
+import type { PodTemplates } from "../../core/references/pod-specs.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import type { VersionPaths } from "../../core/rollout/declared-version.ts";
 import { selectSource } from "../render/files.ts";

@@ -2,7 +2,7 @@ import { ClusterError } from "../../core/cluster-error.ts";
 import { confirmsPrune } from "../../core/inventory/confirms-prune.ts";
 import type { ScopeOf } from "../../core/manifest/manifest.ts";
 import { kindKey, objectKey } from "../../core/object/object-id.ts";
-import { compileTemplates } from "../../core/restart/compile-templates.ts";
+import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/compile-health.ts";
 import { followsBranch } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";

@@ -1,6 +1,6 @@
 import { disownSource } from "../../agent/operations/disown.ts";
 import type { DisownDocument, StackDisown } from "../../core/report/disown-document.ts";
-import { WAVE_FINALIZER } from "../../core/restart/plan-disown.ts";
+import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
 import type { Command } from "../arguments/command.ts";
 import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";

@@ -1,5 +1,5 @@
 import type { FightRules } from "../drift/fight.ts";
-import type { Association } from "../graph/association.ts";
+import type { Association } from "../graph/associations/catalogue.ts";
 import type { Mode } from "../mode.ts";
 import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
 import type { VersionPath } from "../rollout/declared-version.ts";

@@ -1,4 +1,4 @@
-import { parseGate } from "../graph/gate-text.ts";
+import { parseGate } from "../graph/model/edge.ts";
 import type { Listen } from "./agent-config.ts";
 import { checkBranch } from "./check-branch.ts";
 import { checkExternalHost } from "./check-external-host.ts";

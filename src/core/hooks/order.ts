@@ -1,7 +1,6 @@
-import type { Edge } from "../graph/edge.ts";
-import { isFoundByLabels } from "../graph/find-structure-edges.ts";
 import { groupBy } from "../graph/group-by.ts";
-import { makeEdge } from "../graph/make-edge.ts";
+import { type Edge, makeEdge } from "../graph/model/edge.ts";
+import { isFoundByLabels } from "../graph/structure/edges.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 import { compareText } from "../ownership/compare-text.ts";

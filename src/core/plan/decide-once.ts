@@ -1,4 +1,4 @@
-import type { Graph } from "../graph/edge.ts";
+import type { Graph } from "../graph/model/edge.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import type { RolloutReading } from "../rollout/rollout-reading.ts";
 import { decideObject } from "./apply/object-decision.ts";

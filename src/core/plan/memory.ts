@@ -1,11 +1,11 @@
 import { noteTransferred } from "../drift/attribute-transferred.ts";
 import { noteReverts } from "../drift/note-fights.ts";
-import type { Edge } from "../graph/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import { appliedDigestOf } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { noteRestart, paceRules } from "../restart/restart-pace.ts";
+import { noteRestart, paceRules } from "../restart/rate-limit.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
 import { type Look, NO_MEMORY, type ObjectMemory, type WriteRefusal } from "./model/look.ts";

@@ -5,7 +5,7 @@ import {
   describeLeftOut,
   describeOtherAgents,
   describeUnseenSources,
-} from "../restart/describe-sources.ts";
+} from "../restart/source-report.ts";
 import { findAskAgain } from "./context/unseen-kind.ts";
 import { ask, buildWorld, type World } from "./context/world.ts";
 import { decideOnce } from "./decide-once.ts";

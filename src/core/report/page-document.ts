@@ -1,4 +1,4 @@
-import type { GraphDocument } from "../graph/describe-graph.ts";
+import type { GraphDocument } from "../graph/document.ts";
 import type { Mode } from "../mode.ts";
 import type { SourceRef } from "../source/ref.ts";
 import type { StackStatus } from "./status-document.ts";

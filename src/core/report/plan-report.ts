@@ -1,6 +1,6 @@
-import { describeGraph } from "../graph/describe-graph.ts";
-import type { Graph } from "../graph/edge.ts";
-import { renderGraph } from "../graph/render-graph.ts";
+import { renderGraph } from "../graph/diagram.ts";
+import { describeGraph } from "../graph/document.ts";
+import type { Graph } from "../graph/model/edge.ts";
 import { type ChosenEntries, chooseEntries } from "./choose-entries.ts";
 import { commitText } from "./commit-text.ts";
 import { compareDrift } from "./drift-identity.ts";

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId, ObjectKey } from "../object/object-id.ts";
+import type { SourceReference } from "../references/source-reference.ts";
 import type { ContentKeys } from "./content-keys.ts";
-import type { SourceReference } from "./source-reference.ts";
 
 /** What one GET of a source said. */
 export interface SourceReading {

@@ -1,4 +1,4 @@
-import type { Edge } from "../graph/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import type { ExternalAnswer } from "./external-answer.ts";
 import type { Party } from "./party.ts";
 

@@ -1,4 +1,4 @@
-import type { Edge, Gate } from "../graph/edge.ts";
+import type { Edge, Gate } from "../graph/model/edge.ts";
 import { assessPresence } from "./assess-presence.ts";
 import type { Verdict } from "./blocker.ts";
 import { checkExternal } from "./check-external.ts";

@@ -1,5 +1,4 @@
-import type { Edge } from "../graph/edge.ts";
-import { gateText } from "../graph/gate-text.ts";
+import { type Edge, gateText } from "../graph/model/edge.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import type { Blocker, ReasonCode, Verdict } from "./blocker.ts";
 import type { Party } from "./party.ts";

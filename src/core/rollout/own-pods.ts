@@ -1,6 +1,6 @@
-import { isSelected } from "../graph/label-index.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt, valueAt } from "../object/json.ts";
 import { isElasticKind, workloadFamilyOf } from "../object/kind-family.ts";
+import { isSelected } from "../object/label-index.ts";
 import { idOf, labelOf, uidOf } from "../object/live-object.ts";
 import type { RolloutReading } from "./rollout-reading.ts";
 

@@ -1,4 +1,4 @@
-import type { Edge } from "../graph/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import { type JsonObject, numberAt } from "../object/json.ts";
 import { podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";

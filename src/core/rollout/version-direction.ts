@@ -1,4 +1,4 @@
-import type { Edge } from "../graph/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 import type { VersionPaths } from "./declared-version.ts";
 import type { SkewWrite } from "./skew-write.ts";
 import { compareVersions, type Version } from "./version.ts";

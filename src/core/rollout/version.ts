@@ -1,5 +1,5 @@
 import semver from "semver";
-import type { Edge } from "../graph/edge.ts";
+import type { Edge } from "../graph/model/edge.ts";
 
 /** A version that can be compared. Made by `parseVersion` only. */
 export interface Version {

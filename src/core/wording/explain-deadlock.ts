@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../control-keys.ts";
-import { spellCycle } from "../graph/spell-cycle.ts";
+import { spellCycle } from "../graph/order/cycles.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { shortText } from "../report/short-text.ts";
 import type { ReasonCode } from "../rollout/blocker.ts";

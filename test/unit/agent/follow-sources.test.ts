@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readSources, selectSources } from "../../../src/agent/cache/references.ts";
-import { describeUnseenSources } from "../../../src/core/restart/describe-sources.ts";
+import { describeUnseenSources } from "../../../src/core/restart/source-report.ts";
 import { openFakeStack } from "../../support/fake-stack.ts";
 import { manifest } from "../../support/graph-builders.ts";
 import { desiredOf } from "../../support/look-builder.ts";

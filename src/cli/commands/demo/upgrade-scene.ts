@@ -1,4 +1,4 @@
-import { describeGraph, type GraphDocument } from "../../../core/graph/describe-graph.ts";
+import { describeGraph, type GraphDocument } from "../../../core/graph/document.ts";
 import type { ObjectStatus, StackStatus } from "../../../core/report/status-document.ts";
 import {
   compareVersions,

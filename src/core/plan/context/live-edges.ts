@@ -1,11 +1,10 @@
 import { CONTROL_KEYS } from "../../control-keys.ts";
-import type { Edge } from "../../graph/edge.ts";
-import { findAfterEdges } from "../../graph/find-after-edges.ts";
-import { findLiveEdges } from "../../graph/find-live-edges.ts";
-import { isFoundByLabels } from "../../graph/find-structure-edges.ts";
-import { isOrderKey } from "../../graph/find-user-edges.ts";
-import { type GraphInput, indexManifests } from "../../graph/graph-input.ts";
-import { pairOf } from "../../graph/merge-edges.ts";
+import { findAfterEdges } from "../../graph/annotations/after.ts";
+import { isOrderKey } from "../../graph/annotations/user-edges.ts";
+import { findLiveEdges } from "../../graph/edges.ts";
+import { type GraphInput, indexManifests } from "../../graph/input.ts";
+import { type Edge, pairOf } from "../../graph/model/edge.ts";
+import { isFoundByLabels } from "../../graph/structure/edges.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { type ObjectId, objectKey } from "../../object/object-id.ts";

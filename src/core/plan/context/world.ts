@@ -1,5 +1,5 @@
-import type { Edge } from "../../graph/edge.ts";
 import { groupBy } from "../../graph/group-by.ts";
+import type { Edge } from "../../graph/model/edge.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import {

@@ -1,5 +1,4 @@
-import type { Edge } from "../../graph/edge.ts";
-import { mergeEdges, pairOf } from "../../graph/merge-edges.ts";
+import { type Edge, mergeEdges, pairOf } from "../../graph/model/edge.ts";
 import type { Hook } from "../../hooks/annotations.ts";
 import { findHookEdges, type HookOrder } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../control-keys.ts";
 import type { Digest } from "../../digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
-import { marksText, placeMarks, type RestartMarks } from "../../restart/restart-marks.ts";
+import { marksText, placeMarks, type RestartMarks } from "../../restart/marks.ts";
 import type { StackRules } from "../model/look.ts";
 
 /** A body that we apply, and the hash that tells whether two intents are the same. */

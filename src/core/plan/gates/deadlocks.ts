@@ -1,5 +1,5 @@
-import { findComponents } from "../../graph/find-components.ts";
-import { findCycles } from "../../graph/find-cycles.ts";
+import { findComponents } from "../../graph/order/components.ts";
+import { findCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { compareText } from "../../ownership/compare-text.ts";
 import type { ReasonCode } from "../../rollout/blocker.ts";

@@ -1,4 +1,4 @@
-import type { Edge } from "../../graph/edge.ts";
+import type { Edge } from "../../graph/model/edge.ts";
 import { resourceVersionOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";

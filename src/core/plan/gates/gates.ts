@@ -1,6 +1,5 @@
-import type { Edge } from "../../graph/edge.ts";
-import { waveEdge } from "../../graph/find-wave-edges.ts";
-import { pairOf } from "../../graph/merge-edges.ts";
+import { waveEdge } from "../../graph/annotations/waves.ts";
+import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import {
   type ObjectId,
   type ObjectKey,

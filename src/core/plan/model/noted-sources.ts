@@ -1,4 +1,4 @@
-import { marksText, NO_MARKS, type RestartMarks } from "../../restart/restart-marks.ts";
+import { marksText, NO_MARKS, type RestartMarks } from "../../restart/marks.ts";
 
 /** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
 export interface NotedSources {

@@ -1,7 +1,7 @@
-import { findComponents } from "../../graph/find-components.ts";
 import { groupBy } from "../../graph/group-by.ts";
-import { makeEdge } from "../../graph/make-edge.ts";
-import { nameCycles } from "../../graph/name-cycles.ts";
+import { makeEdge } from "../../graph/model/edge.ts";
+import { findComponents } from "../../graph/order/components.ts";
+import { nameCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { compareText } from "../../ownership/compare-text.ts";
 import type { Sibling } from "../model/look.ts";

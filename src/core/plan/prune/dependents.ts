@@ -1,9 +1,8 @@
-import type { Association } from "../../graph/association.ts";
-import { resolveCatalogue } from "../../graph/association-catalogue.ts";
-import { findEdges } from "../../graph/find-edges.ts";
-import type { GraphObject } from "../../graph/graph-object.ts";
+import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { findEdges } from "../../graph/edges.ts";
 import { groupBy } from "../../graph/group-by.ts";
-import { indexObjects } from "../../graph/object-set.ts";
+import type { GraphObject } from "../../graph/model/graph-object.ts";
+import { indexObjects } from "../../graph/model/object-set.ts";
 import { isFinishedTask } from "../../hooks/task.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";

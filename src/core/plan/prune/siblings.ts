@@ -1,7 +1,7 @@
-import { resolveCatalogue } from "../../graph/association-catalogue.ts";
-import { findEdges } from "../../graph/find-edges.ts";
-import type { GraphObject } from "../../graph/graph-object.ts";
-import { indexObjects } from "../../graph/object-set.ts";
+import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { findEdges } from "../../graph/edges.ts";
+import type { GraphObject } from "../../graph/model/graph-object.ts";
+import { indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";

@@ -1,11 +1,11 @@
 import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { decideMarks, type MarkDecision, type Source } from "../../restart/decide-marks.ts";
-import { findSources } from "../../restart/find-sources.ts";
-import { ABSENT, asFirstSight, type RestartMarks, readMarks } from "../../restart/restart-marks.ts";
-import { findPutOff, paceRules } from "../../restart/restart-pace.ts";
-import { restartChoice, templateOf } from "../../restart/restart-rules.ts";
+import { decideMarks, type MarkDecision, type Source } from "../../restart/decision.ts";
+import { ABSENT, asFirstSight, type RestartMarks, readMarks } from "../../restart/marks.ts";
+import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
+import { restartChoice, templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
+import { findSources } from "../../restart/sources.ts";
 import { restsByStrategy } from "../../rollout/rests-by-strategy.ts";
 import type { World } from "../context/world.ts";
 import { type Intent, markIntent } from "../desired/intent.ts";

@@ -1,9 +1,9 @@
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Phase } from "../../report/status-document.ts";
-import { findSources } from "../../restart/find-sources.ts";
-import { readMarks } from "../../restart/restart-marks.ts";
-import { templateOf } from "../../restart/restart-rules.ts";
+import { readMarks } from "../../restart/marks.ts";
+import { templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
+import { findSources } from "../../restart/sources.ts";
 import type { Blocker } from "../../rollout/blocker.ts";
 import { restsByStrategy } from "../../rollout/rests-by-strategy.ts";
 import { restsAsItIs, type World } from "../context/world.ts";

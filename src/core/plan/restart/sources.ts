@@ -1,10 +1,10 @@
 import type { JsonObject } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Source, SourceState } from "../../restart/decide-marks.ts";
-import type { UsedSource } from "../../restart/find-sources.ts";
-import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../restart/restart-marks.ts";
-import { isLabelled, restartChoice } from "../../restart/restart-rules.ts";
+import type { Source, SourceState } from "../../restart/decision.ts";
+import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../restart/marks.ts";
+import { isLabelled, restartChoice } from "../../restart/rules.ts";
 import { listKey, type SourceReading, sourceId } from "../../restart/source-view.ts";
+import type { UsedSource } from "../../restart/sources.ts";
 import type { Blocker } from "../../rollout/blocker.ts";
 import { ask, type World } from "../context/world.ts";
 import type { IntendedWrite } from "../desired/intent.ts";

@@ -6,7 +6,7 @@ import {
   paceRules,
   type RestartPace,
   type SlowedSource,
-} from "../../restart/restart-pace.ts";
+} from "../../restart/rate-limit.ts";
 import { countText } from "../../wording/count-text.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { assert, expect, it } from "vitest";
-import { buildGraph } from "../../../../src/core/graph/build-graph.ts";
-import type { Graph } from "../../../../src/core/graph/edge.ts";
+import { buildGraph } from "../../../../src/core/graph/graph.ts";
+import type { Graph } from "../../../../src/core/graph/model/edge.ts";
 import {
   type Assembly,
   assembleManifests,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Edge } from "../../../../src/core/graph/edge.ts";
+import type { Edge } from "../../../../src/core/graph/model/edge.ts";
 import type { EdgeEnd } from "../../../../src/core/rollout/edge-end.ts";
 import type { Party } from "../../../../src/core/rollout/party.ts";
 import {

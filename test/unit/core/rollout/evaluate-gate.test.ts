@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Edge } from "../../../../src/core/graph/edge.ts";
-import { parseGate } from "../../../../src/core/graph/gate-text.ts";
+import { type Edge, parseGate } from "../../../../src/core/graph/model/edge.ts";
 import { evaluateGate } from "../../../../src/core/rollout/evaluate-gate.ts";
 import type { ExternalAnswer } from "../../../../src/core/rollout/external-answer.ts";
 import type { Party } from "../../../../src/core/rollout/party.ts";

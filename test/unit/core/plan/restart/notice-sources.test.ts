@@ -4,7 +4,7 @@ import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
 import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
 import type { Look, ObjectMemory, StackRules } from "../../../../../src/core/plan/model/look.ts";
 import type { ContentKeys } from "../../../../../src/core/restart/content-keys.ts";
-import { placeMarks, slotOf } from "../../../../../src/core/restart/restart-marks.ts";
+import { placeMarks, slotOf } from "../../../../../src/core/restart/marks.ts";
 import type { SourceView } from "../../../../../src/core/restart/source-view.ts";
 import { decide } from "../../../../support/decide.ts";
 import { manifest, yaml } from "../../../../support/graph-builders.ts";

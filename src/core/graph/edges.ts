@@ -1,0 +1,99 @@
+import { CONTROL_KEYS } from "../control-keys.ts";
+import type { Lint } from "../manifest/manifest.ts";
+import type { JsonObject } from "../object/json.ts";
+import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
+import {
+  chooseBuiltIn,
+  chooseField,
+  findUserEdges,
+  type UserEdges,
+} from "./annotations/user-edges.ts";
+import { type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
+import { findAssociationEdges } from "./associations/edges.ts";
+import { type GraphInput, indexManifests } from "./input.ts";
+import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
+import type { ObjectProblem } from "./model/graph-object.ts";
+import type { ObjectSet } from "./model/object-set.ts";
+import { findStructureEdges } from "./structure/edges.ts";
+
+/** The edges of all sources, one for each dependent and target. */
+export function findEdges(
+  set: ObjectSet,
+  catalogue: Catalogue,
+): Pick<Graph, "waves"> & {
+  readonly edges: readonly Edge[];
+  readonly problems: readonly ObjectProblem[];
+  readonly lints: readonly Lint[];
+} {
+  const associations = set.objects.map((object) => ({
+    object,
+    ...findAssociationEdges(object, catalogue, set),
+  }));
+  const builtIn = [...associations.flatMap(({ edges }) => edges), ...findStructureEdges(set)];
+  const users = findUserEdges(set);
+  return {
+    ...(users.waves.size === 0
+      ? {}
+      : {
+          waves: {
+            byObject: users.waves,
+            overridden: new Set([...users.after, ...users.off].map(pairOf)),
+          },
+        }),
+    edges: mergeEdges([...chooseBuiltIn(builtIn, users), ...chooseField(users), ...users.after]),
+    problems: [
+      ...associations.flatMap(({ object, problems }) =>
+        problems.map((problem) => ({ object, problem })),
+      ),
+      ...users.problems,
+    ],
+    lints: [...findIdleNones(set, users, builtIn), ...users.lints],
+  };
+}
+
+/** A `@none` that switches nothing off is most likely a wrong id. */
+function findIdleNones(
+  set: ObjectSet,
+  { off, field, waves }: UserEdges,
+  builtIn: readonly Edge[],
+): readonly Lint[] {
+  if (off.length === 0) return [];
+  const there = new Set([...builtIn, ...field].map(pairOf));
+  return off
+    .filter((ends) => !there.has(pairOf(ends)))
+    .filter(
+      ({ dependent, target }) =>
+        (waves.get(objectKey(target)) ?? Infinity) >=
+        (waves.get(objectKey(dependent)) ?? -Infinity),
+    )
+    .map(({ dependent, target }) => ({
+      where: set.byKey.get(objectKey(dependent))?.where ?? objectKey(dependent),
+      what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} disables a dependency on ${objectKey(target)}, but there is no such dependency`,
+    }));
+}
+
+/**
+ * The edges of the references of live objects, less those that annotations in Git replace or switch off. Rule (L) of
+ * the skew asks for them: one commit may remove a reference and lower its target's version at once.
+ *
+ * @param live Live objects of any owner. Their own `lockstep.dev/after` is not read: it counts in Git only.
+ * @param input What Git wants now, as for `buildGraph`.
+ * @returns Sorted like a graph's edges, one for each dependent and target. References that break the rules are left
+ * out: nothing can be said of them but what the operator says.
+ */
+export function findLiveEdges(
+  live: readonly { readonly id: ObjectId; readonly body: JsonObject }[],
+  input: GraphInput,
+): readonly Edge[] {
+  const catalogue = resolveCatalogue(input.associations);
+  const referring = live.filter(({ id }) => catalogue.has(kindKey(id)));
+  // Asked at each write: where nothing refers to anything, Git need not be indexed.
+  if (referring.length === 0) return [];
+  const set = indexManifests(input);
+  const found = referring.flatMap(({ id, body }) => {
+    const object = { id, body, where: objectKey(id) };
+    return findAssociationEdges(object, catalogue, set).edges;
+  });
+  if (found.length === 0) return [];
+  return mergeEdges(chooseBuiltIn(found, findUserEdges(set)));
+}

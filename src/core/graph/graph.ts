@@ -1,0 +1,116 @@
+import { findHookEdges, orderHooks } from "../hooks/order.ts";
+import { type ObjectKey, objectKey } from "../object/object-id.ts";
+import type { Problem } from "../problem.ts";
+import { findWordFaults } from "./annotations/control-values.ts";
+import { resolveCatalogue } from "./associations/catalogue.ts";
+import { findEdges } from "./edges.ts";
+import { groupBy } from "./group-by.ts";
+import { type GraphInput, indexManifests } from "./input.ts";
+import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
+import type { ObjectProblem } from "./model/graph-object.ts";
+import type { ObjectSet } from "./model/object-set.ts";
+import { findOrder, type Knot } from "./order/tiers.ts";
+import { isFoundByLabels } from "./structure/edges.ts";
+import { findUnversioned } from "./unversioned.ts";
+
+/**
+ * The order of one revision: edges of all sources, tiers, cycles, and the objects that may not be written.
+ * Pure, linear in objects and edges, and independent of the order of the manifests.
+ */
+export function buildGraph(input: GraphInput): Graph {
+  const set = indexManifests(input);
+  const { edges, problems, ...rest } = findAllEdges(set, input);
+  const order = orderOf([...set.byKey.keys()], edges);
+  const { tiers, knots } = order;
+  return {
+    edges: order.edges,
+    tiers,
+    cycles: knots.flatMap(({ cycles }) => cycles),
+    unversioned: findUnversioned(set, order.edges, input.versionPaths),
+    refused: collectRefused(set, [
+      ...problems,
+      ...findWordFaults(set),
+      ...knots.flatMap((knot) => problemsOf(knot, set)),
+    ]),
+    ...rest,
+  };
+}
+
+/** Hooks and what they need take no part in sync waves, so a first round without waves finds those objects. */
+function findAllEdges(
+  set: ObjectSet,
+  { manifests, associations }: GraphInput,
+): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
+  const catalogue = resolveCatalogue(associations);
+  const hookKeys = manifests
+    .filter(({ hook }) => hook !== undefined)
+    .map(({ id }) => objectKey(id));
+  if (hookKeys.length === 0) return findEdges(set, catalogue);
+  const keys = [...set.byKey.keys()];
+  const { early } = orderHooks(
+    manifests,
+    findEdges({ ...set, outsideWaves: new Set(keys) }, catalogue).edges,
+  );
+  const found = findEdges({ ...set, outsideWaves: new Set([...hookKeys, ...early]) }, catalogue);
+  const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
+  return {
+    ...found,
+    hooks,
+    edges: mergeEdges([...hooks.edges, ...findHookEdges(hooks, () => true)]),
+  };
+}
+
+/** That labels lead from one object to another is a weak hint of what comes first: it yields to whatever makes a cycle with it. */
+function orderOf(
+  keys: readonly ObjectKey[],
+  edges: readonly Edge[],
+): ReturnType<typeof findOrder> & Pick<Graph, "edges"> {
+  const order = findOrder(keys, edges);
+  if (order.knots.length === 0) return { edges, ...order };
+  const knotOf = new Map(
+    order.knots.flatMap((knot) => knot.members.map((key) => [key, knot] as const)),
+  );
+  const kept = edges.filter((edge) => {
+    const knot = knotOf.get(objectKey(edge.dependent));
+    const isInKnot = knot !== undefined && knot === knotOf.get(objectKey(edge.target));
+    return !(isInKnot && isFoundByLabels(edge));
+  });
+  return kept.length === edges.length
+    ? { edges, ...order }
+    : { edges: kept, ...findOrder(keys, kept) };
+}
+
+/** One problem for each cycle that a member is on, or for the knot's first when it is on none that is named. */
+function problemsOf(knot: Knot, set: ObjectSet): readonly ObjectProblem[] {
+  const places = knot.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
+  const placesOf = groupBy(places, ({ id }) => objectKey(id));
+  return knot.members.flatMap((key) => {
+    const object = set.byKey.get(key);
+    const cycles = placesOf.get(key)?.map(({ cycle }) => cycle) ?? knot.cycles.slice(0, 1);
+    return object === undefined
+      ? []
+      : cycles.map((cycle) => ({ object, problem: cycleProblem(object.where, key, cycle) }));
+  });
+}
+
+function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
+  return {
+    where,
+    what: `${key} is in a dependency cycle: ${cycle.text}`,
+    expected:
+      "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none",
+  };
+}
+
+function collectRefused(
+  set: ObjectSet,
+  found: readonly ObjectProblem[],
+): ReadonlyMap<ObjectKey, readonly Problem[]> {
+  const byKey = groupBy(found, ({ object }) => objectKey(object.id));
+  return new Map(
+    [...set.byKey.keys()].flatMap((key) => {
+      const problems = byKey.get(key)?.map(({ problem }) => problem);
+      return problems === undefined ? [] : [[key, problems] as const];
+    }),
+  );
+}
