@@ -4,7 +4,7 @@ import type { JsonObject } from "../core/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../core/object/object-id.ts";
 import type { Sighting } from "../core/object/sighting.ts";
 import type { Capabilities } from "../core/render/rendered-file.ts";
-import type { KindFacts } from "../core/rollout/rollout-reading.ts";
+import type { KindFacts } from "../core/rollout/reading.ts";
 
 /** A kind that the API server serves at one version. */
 export interface ServedKind {

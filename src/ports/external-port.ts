@@ -1,6 +1,6 @@
 import type { ExternalHost } from "../core/config/agent-config.ts";
 import type { JsonObject } from "../core/object/json.ts";
-import type { ExternalAnswer } from "../core/rollout/external-answer.ts";
+import type { ExternalAnswer } from "../core/rollout/versions/external.ts";
 
 export interface ExternalQuestion {
   /** What is asked: `Kibana.kibana.k8s.elastic.co`. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { conditionStatus } from "../../src/core/rollout/condition.ts";
+import { conditionStatus } from "../../src/core/rollout/status.ts";
 import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
 import { denyNewJobs } from "../support/deny-by-policy.ts";
 import { eventually } from "../support/eventually.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { conditionStatus } from "../../src/core/rollout/condition.ts";
+import { conditionStatus } from "../../src/core/rollout/status.ts";
 import { eventually } from "../support/eventually.ts";
 import { passes, passUntil } from "../support/follow-stack.ts";
 import { argoHook, helmHook, hookJob, runnerAccount, syncWave } from "../support/hook-manifests.ts";

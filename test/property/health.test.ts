@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { describeFields } from "../../src/core/expression/describe-fields.ts";
-import { evaluateExpression } from "../../src/core/expression/evaluate-expression.ts";
+import { describeFields } from "../../src/core/expression/description.ts";
+import { evaluateExpression } from "../../src/core/expression/evaluation.ts";
 import type { Expression } from "../../src/core/expression/expression.ts";
-import { parseExpression } from "../../src/core/expression/parse-expression.ts";
+import { parseExpression } from "../../src/core/expression/parser.ts";
 import type { Json, JsonObject } from "../../src/core/object/json.ts";
-import { assessHealth } from "../../src/core/rollout/assess-health.ts";
-import { assessProgress } from "../../src/core/rollout/assess-progress.ts";
-import { readVersions } from "../../src/core/rollout/running-versions.ts";
+import { assessHealth } from "../../src/core/rollout/health/health.ts";
+import { assessProgress } from "../../src/core/rollout/health/progress.ts";
+import { readVersions } from "../../src/core/rollout/versions/running.ts";
 import { runs } from "../support/property-runs.ts";
 
 const KINDS = [

@@ -6,7 +6,7 @@ import { fetchVersion } from "../../src/adapters/external/fetch-version.ts";
 import { nameFault } from "../../src/adapters/external/name-fault.ts";
 import { checkExternalHost } from "../../src/core/config/check-external-host.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import type { ExternalAnswer } from "../../src/core/rollout/external-answer.ts";
+import type { ExternalAnswer } from "../../src/core/rollout/versions/external.ts";
 import { secretData, type VersionServer } from "./version-server.ts";
 
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co";

@@ -9,7 +9,7 @@ import type {
 } from "../../src/core/plan/model/look.ts";
 import type { Plan, Question } from "../../src/core/plan/model/plan.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
-import { type ExternalReading, externalKey } from "../../src/core/rollout/external-answer.ts";
+import { type ExternalReading, externalKey } from "../../src/core/rollout/versions/external.ts";
 import { keyOf, readingOf } from "./look-builder.ts";
 import { briefQuestion, planLines } from "./plan-lines.ts";
 import { applyObject } from "./server-side-apply.ts";

@@ -1,5 +1,5 @@
 import { textAt } from "../../src/core/object/json.ts";
-import type { ExternalAnswer } from "../../src/core/rollout/external-answer.ts";
+import type { ExternalAnswer } from "../../src/core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuestion } from "../../src/ports/external-port.ts";
 
 /** What is outside the cluster, in memory. */

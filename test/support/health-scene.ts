@@ -4,7 +4,7 @@ import { answerQuestions } from "../../src/agent/planning/cluster-queries.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { assessHealth } from "../../src/core/rollout/assess-health.ts";
+import { assessHealth } from "../../src/core/rollout/health/health.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "./connect-test-cluster.ts";
 import { eventually } from "./eventually.ts";

@@ -16,7 +16,7 @@ import {
   type Sibling,
   type StackRules,
 } from "../../src/core/plan/model/look.ts";
-import type { RolloutReading } from "../../src/core/rollout/rollout-reading.ts";
+import type { RolloutReading } from "../../src/core/rollout/reading.ts";
 import { idFrom } from "./graph-builders.ts";
 import { applyObject, withStatus } from "./server-side-apply.ts";
 

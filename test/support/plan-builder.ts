@@ -2,7 +2,7 @@ import type { Drift } from "../../src/core/drift/drift.ts";
 import type { ObjectKey } from "../../src/core/object/object-id.ts";
 import { NO_MEMORY } from "../../src/core/plan/model/look.ts";
 import type { ObjectPlan, Plan, WriteStep } from "../../src/core/plan/model/plan.ts";
-import type { Blocker } from "../../src/core/rollout/blocker.ts";
+import type { Blocker } from "../../src/core/rollout/verdict.ts";
 import { emptyStatus } from "../../src/core/status/empty-status.ts";
 import type { PassRecord, StepResult } from "../../src/core/status/summary.ts";
 import { idFrom } from "./graph-builders.ts";

@@ -1,10 +1,10 @@
 import { type Edge, type Gate, makeEdge } from "../../src/core/graph/model/edge.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
-import type { Blocker, Verdict } from "../../src/core/rollout/blocker.ts";
-import type { GateFinding } from "../../src/core/rollout/gate-finding.ts";
+import type { GateFinding } from "../../src/core/rollout/gates/finding.ts";
 import type { Party } from "../../src/core/rollout/party.ts";
-import type { KindFacts, RolloutReading } from "../../src/core/rollout/rollout-reading.ts";
+import type { KindFacts, RolloutReading } from "../../src/core/rollout/reading.ts";
+import type { Blocker, Verdict } from "../../src/core/rollout/verdict.ts";
 import { idFrom, yaml } from "./graph-builders.ts";
 
 const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: false };

@@ -1,11 +1,11 @@
 import { type Edge, makeEdge } from "../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { ObjectId } from "../../src/core/object/object-id.ts";
-import { checkSkew } from "../../src/core/rollout/check-skew.ts";
-import type { EdgeEnd } from "../../src/core/rollout/edge-end.ts";
-import { evaluateGate } from "../../src/core/rollout/evaluate-gate.ts";
+import type { EdgeEnd } from "../../src/core/rollout/gates/edge-end.ts";
+import { evaluateGate } from "../../src/core/rollout/gates/gate.ts";
+import { checkSkew } from "../../src/core/rollout/gates/skew.ts";
 import type { Party } from "../../src/core/rollout/party.ts";
-import type { RolloutReading } from "../../src/core/rollout/rollout-reading.ts";
+import type { RolloutReading } from "../../src/core/rollout/reading.ts";
 import { idFrom } from "./graph-builders.ts";
 import { readingOf } from "./rollout-builders.ts";
 

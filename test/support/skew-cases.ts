@@ -1,7 +1,7 @@
 import type { Edge } from "../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { checkSkew } from "../../src/core/rollout/check-skew.ts";
-import type { EdgeEnd } from "../../src/core/rollout/edge-end.ts";
+import type { EdgeEnd } from "../../src/core/rollout/gates/edge-end.ts";
+import { checkSkew } from "../../src/core/rollout/gates/skew.ts";
 import type { Party } from "../../src/core/rollout/party.ts";
 import { absentParty, briefFinding, edgeBetween, elastic, partyOf } from "./rollout-builders.ts";
 

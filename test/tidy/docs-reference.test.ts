@@ -42,7 +42,7 @@ test("the metrics reference is up to date (npm run docs)", async () => {
 });
 
 test.each([
-  [CODES, "Reason codes", unionMembers("src/core/rollout/blocker.ts", "TargetNotFound")],
+  [CODES, "Reason codes", unionMembers("src/core/rollout/verdict.ts", "TargetNotFound")],
   [CODES, "Phases", unionMembers("src/core/report/status-document.ts", "DelayingChanges")],
   [CODES, "Conditions", unionMembers("src/core/report/status-document.ts", "Drifted")],
   [CLI, "Exit codes", Object.values(EXIT_CODES).map(String)],

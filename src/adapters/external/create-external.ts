@@ -1,7 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { ExternalAnswer } from "../../core/rollout/external-answer.ts";
-import { versionPathOf } from "../../core/rollout/external-kind.ts";
+import { type ExternalAnswer, versionPathOf } from "../../core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuestion } from "../../ports/external-port.ts";
 import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./check-address.ts";
 import { fetchVersion, type PinnedAddress } from "./fetch-version.ts";

@@ -1,8 +1,12 @@
 import type { LookupFunction } from "node:net";
 import { Agent, type Dispatcher } from "undici";
 import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
-import type { ExternalAnswer, ExternalFault } from "../../core/rollout/external-answer.ts";
-import { readExternalVersion, versionPathOf } from "../../core/rollout/external-kind.ts";
+import {
+  type ExternalAnswer,
+  type ExternalFault,
+  readExternalVersion,
+  versionPathOf,
+} from "../../core/rollout/versions/external.ts";
 import type { TargetAccess } from "./read-target-secret.ts";
 
 const ANSWER_BYTES_MAX = 64 * 1024;

@@ -1,4 +1,4 @@
-import type { ExternalFault } from "../../core/rollout/external-answer.ts";
+import type { ExternalFault } from "../../core/rollout/versions/external.ts";
 
 const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;
 const NOT_RESOLVED = /^(?:ENOTFOUND|EAI_.*|ENODATA|ESERVFAIL|EREFUSED)$/;

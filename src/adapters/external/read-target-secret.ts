@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
-import type { ExternalFault } from "../../core/rollout/external-answer.ts";
+import type { ExternalFault } from "../../core/rollout/versions/external.ts";
 
 /** How to reach a target outside the cluster. Never logged, never part of an answer. */
 export interface TargetAccess {

@@ -14,7 +14,7 @@ import {
 import type { Sighting } from "../../core/object/sighting.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceView } from "../../core/restart/source-view.ts";
-import type { KindFacts, RolloutReading } from "../../core/rollout/rollout-reading.ts";
+import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { NO_FACTS } from "../planning/cluster-queries.ts";
 import type { Stack } from "../reconcile/reconciler.ts";

@@ -2,8 +2,8 @@ import { type JsonObject, objectAt } from "../../core/object/json.ts";
 import { indexLabels, type LabelIndex, selectByLabels } from "../../core/object/label-index.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import { podSelectionOf } from "../../core/rollout/pod-selector.ts";
-import type { RolloutReading } from "../../core/rollout/rollout-reading.ts";
+import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
+import type { RolloutReading } from "../../core/rollout/reading.ts";
 import { podSelection } from "../runtime/selections.ts";
 import { type StackView, selectionKey } from "./watches.ts";
 

@@ -11,9 +11,8 @@ import type { Sighting } from "../../core/object/sighting.ts";
 import type { DryRunAnswer, ProbeAnswer } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
-import { labelSelectorText } from "../../core/rollout/label-selector-text.ts";
-import { podSelectionOf } from "../../core/rollout/pod-selector.ts";
-import type { KindFacts, RolloutReading } from "../../core/rollout/rollout-reading.ts";
+import { labelSelectorText, podSelectionOf } from "../../core/rollout/pods/selector.ts";
+import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 

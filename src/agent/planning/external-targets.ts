@@ -6,7 +6,7 @@ import {
   type ExternalReading,
   type ExternalTarget,
   externalKey,
-} from "../../core/rollout/external-answer.ts";
+} from "../../core/rollout/versions/external.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 

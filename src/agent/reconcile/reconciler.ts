@@ -24,7 +24,7 @@ import {
 } from "../../core/plan/model/look.ts";
 import type { Problem } from "../../core/problem.ts";
 import type { RefusalStatus, StackStatus } from "../../core/report/status-document.ts";
-import type { RolloutReading } from "../../core/rollout/rollout-reading.ts";
+import type { RolloutReading } from "../../core/rollout/reading.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../core/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import { podSelectionOf } from "../../core/rollout/pod-selector.ts";
+import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 

@@ -8,7 +8,7 @@ import { parentId } from "../../core/inventory/stack-parent.ts";
 import { compileAllowRule, compilePattern } from "../../core/ownership/compile-allow-rule.ts";
 import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/compile-health.ts";
+import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SiblingSetup, Stack, StackPorts, StackSetup } from "../reconcile/reconciler.ts";

@@ -1,4 +1,5 @@
 import type { Association } from "../../core/graph/associations/catalogue.ts";
+import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import { buildGraph } from "../../core/graph/graph.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
 import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
@@ -17,7 +18,6 @@ import type { Desired } from "../../core/plan/model/look.ts";
 import type { Parsed, Problem } from "../../core/problem.ts";
 import type { PodTemplates } from "../../core/references/pod-specs.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import type { VersionPaths } from "../../core/rollout/declared-version.ts";
 import { selectSource } from "../render/files.ts";
 import { type RenderOptions, renderFiles } from "../render/outputs.ts";
 import { parseRendered } from "../render/parsing.ts";

@@ -3,7 +3,7 @@ import { confirmsPrune } from "../../core/inventory/confirms-prune.ts";
 import type { ScopeOf } from "../../core/manifest/manifest.ts";
 import { kindKey, objectKey } from "../../core/object/object-id.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/compile-health.ts";
+import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { followsBranch } from "../../core/source/ref.ts";
 import { SourceError } from "../../core/source-error.ts";
 import { shortCommit } from "../../core/wording/short-commit.ts";

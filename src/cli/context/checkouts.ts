@@ -3,7 +3,7 @@ import { type CheckOut, checkOut } from "../../agent/source/checkout.ts";
 import { configuredVariables } from "../../agent/source/variable-sources.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/compile-health.ts";
+import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Outside } from "./outside.ts";
 

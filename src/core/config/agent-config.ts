@@ -1,8 +1,8 @@
 import type { FightRules } from "../drift/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
+import type { VersionPath } from "../graph/declared-version.ts";
 import type { Mode } from "../mode.ts";
 import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
-import type { VersionPath } from "../rollout/declared-version.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
 import type { SubstituteConfig } from "./substitute-config.ts";

@@ -1,6 +1,6 @@
 import type { Expression } from "../expression/expression.ts";
 import type { FieldPath } from "../expression/field-path.ts";
-import { parseExpression, parseFieldPath } from "../expression/parse-expression.ts";
+import { parseExpression, parseFieldPath } from "../expression/parser.ts";
 import type { Checked } from "./checked.ts";
 
 /** Checks a condition on an object, and reads it. */

@@ -1,7 +1,7 @@
 import type { Manifest, ScopeOf } from "../manifest/manifest.ts";
 import type { PodTemplates } from "../references/pod-specs.ts";
-import type { VersionPaths } from "../rollout/declared-version.ts";
 import type { Association } from "./associations/catalogue.ts";
+import type { VersionPaths } from "./declared-version.ts";
 import { indexObjects, type ObjectSet } from "./model/object-set.ts";
 
 /** What a graph is made from. */

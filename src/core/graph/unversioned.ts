@@ -1,5 +1,5 @@
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { declaredVersion, type VersionPaths } from "../rollout/declared-version.ts";
+import { declaredVersion, type VersionPaths } from "./declared-version.ts";
 import type { Edge } from "./model/edge.ts";
 import type { ObjectSet } from "./model/object-set.ts";
 

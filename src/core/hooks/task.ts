@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../object/json.ts";
 import { annotationOf, isTerminating, uidOf } from "../object/live-object.ts";
-import { conditionStatus } from "../rollout/condition.ts";
+import { conditionStatus } from "../rollout/status.ts";
 import { isHookTask } from "./annotations.ts";
 import type { Run } from "./state.ts";
 

@@ -1,6 +1,6 @@
 import type { Graph } from "../graph/model/edge.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
-import type { RolloutReading } from "../rollout/rollout-reading.ts";
+import type { RolloutReading } from "../rollout/reading.ts";
 import { decideObject } from "./apply/object-decision.ts";
 import type { World } from "./context/world.ts";
 import type { Intent } from "./desired/intent.ts";

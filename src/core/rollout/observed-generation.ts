@@ -2,7 +2,7 @@ import { type Json, type JsonObject, listAt, textAt, valueAt } from "../object/j
 import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { generationOf, idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
-import type { RolloutReading } from "./rollout-reading.ts";
+import type { RolloutReading } from "./reading.ts";
 
 /**
  * Whether the controller has seen the generation of this same read. Where a kind must say so, an absent

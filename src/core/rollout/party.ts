@@ -1,7 +1,7 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
-import type { Verdict } from "./blocker.ts";
-import type { RolloutReading } from "./rollout-reading.ts";
+import type { RolloutReading } from "./reading.ts";
+import type { Verdict } from "./verdict.ts";
 
 /** One end of an edge, as a pass knows it when it decides. */
 export interface Party {

@@ -10,7 +10,7 @@ import {
   type ObjectStatus,
 } from "../report/status-document.ts";
 import { withoutRevertTime } from "../report/without-revert-time.ts";
-import type { Blocker } from "../rollout/blocker.ts";
+import type { Blocker } from "../rollout/verdict.ts";
 
 /** A blocker as it may be shown, with since when it is so, by what the status said before. `now`: RFC 3339. */
 export function sinceBlocker(

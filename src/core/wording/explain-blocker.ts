@@ -1,5 +1,5 @@
 import type { BlockerStatus } from "../report/status-document.ts";
-import { OWN_ORIGIN, type ReasonCode } from "../rollout/blocker.ts";
+import { OWN_ORIGIN, type ReasonCode } from "../rollout/verdict.ts";
 
 /** A reason in words, when the gate's own words do not say it better. */
 type Words = (blocker: BlockerStatus) => string;

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../control-keys.ts";
 import { spellCycle } from "../graph/order/cycles.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { shortText } from "../report/short-text.ts";
-import type { ReasonCode } from "../rollout/blocker.ts";
+import type { ReasonCode } from "../rollout/verdict.ts";
 
 /** One object waits for another one, and only a write of that one ends it. */
 export interface FirmWait {

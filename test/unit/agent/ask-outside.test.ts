@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { ClusterError } from "../../../src/core/cluster-error.ts";
-import type { ExternalAnswer } from "../../../src/core/rollout/external-answer.ts";
+import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { yaml } from "../../support/graph-builders.ts";
 import { runFakeStack } from "../../support/run-fake-stack.ts";

@@ -6,7 +6,7 @@ import {
   lowestOf,
   parseVersion,
   type Version,
-} from "../../../core/rollout/version.ts";
+} from "../../../core/rollout/versions/version.ts";
 import type { EditedFile } from "../../../ports/demo-stage.ts";
 import type { Line } from "../../terminal/line.ts";
 import { type Playing, tellUntil } from "./playing.ts";

@@ -1,4 +1,4 @@
-import type { Blocker } from "../../rollout/blocker.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import type { UnseenKind } from "../model/look.ts";
 
 /** The origin of a blocker that names a kind of which nobody knows the objects: its `to` has the name `*`. */

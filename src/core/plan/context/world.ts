@@ -10,9 +10,9 @@ import {
   objectKey,
 } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
-import { type ExternalTarget, externalKey } from "../../rollout/external-answer.ts";
+import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import type { Party } from "../../rollout/party.ts";
-import { assessRolledOut } from "../../rollout/rolled-out.ts";
+import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
 import { describeRollout } from "../desired/hook-rollout.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import { describeCase, isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";

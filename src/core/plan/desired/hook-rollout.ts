@@ -5,9 +5,8 @@ import { type HookState, type Run, renderHookState } from "../../hooks/state.ts"
 import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { assessHealth } from "../../rollout/assess-health.ts";
-import type { Verdict } from "../../rollout/blocker.ts";
-import { failed, waiting } from "../../rollout/verdict.ts";
+import { assessHealth } from "../../rollout/health/health.ts";
+import { failed, type Verdict, waiting } from "../../rollout/verdict.ts";
 import type { Look } from "../model/look.ts";
 import { advanceRuns, type Cases, hasChange, isReadOnly } from "./hook-runs.ts";
 import type { ObjectCase } from "./object-case.ts";

@@ -2,7 +2,7 @@ import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import { conditionStatus } from "../../rollout/condition.ts";
+import { conditionStatus } from "../../rollout/status.ts";
 import type { ObjectMemory } from "../model/look.ts";
 import type { ObjectCase } from "./object-case.ts";
 

@@ -2,7 +2,7 @@ import { findComponents } from "../../graph/order/components.ts";
 import { findCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { compareText } from "../../ownership/compare-text.ts";
-import type { ReasonCode } from "../../rollout/blocker.ts";
+import type { ReasonCode } from "../../rollout/verdict.ts";
 import { explainDeadlock, type FirmWait } from "../../wording/explain-deadlock.ts";
 import { findLockstepInto, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

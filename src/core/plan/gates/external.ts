@@ -7,7 +7,7 @@ import {
   type ExternalReading,
   type ExternalTarget,
   externalKey,
-} from "../../rollout/external-answer.ts";
+} from "../../rollout/versions/external.ts";
 import { ask, type World } from "../context/world.ts";
 
 /**

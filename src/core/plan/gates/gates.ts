@@ -1,4 +1,5 @@
 import { waveEdge } from "../../graph/annotations/waves.ts";
+import { declaredVersion } from "../../graph/declared-version.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import {
   type ObjectId,
@@ -6,14 +7,13 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../object/object-id.ts";
-import type { Blocker } from "../../rollout/blocker.ts";
-import { checkSkew } from "../../rollout/check-skew.ts";
-import { declaredVersion } from "../../rollout/declared-version.ts";
-import type { EdgeEnd } from "../../rollout/edge-end.ts";
-import { evaluateGate } from "../../rollout/evaluate-gate.ts";
-import type { GateFinding, GateOverride } from "../../rollout/gate-finding.ts";
+import type { EdgeEnd } from "../../rollout/gates/edge-end.ts";
+import type { GateFinding, GateOverride } from "../../rollout/gates/finding.ts";
+import { evaluateGate } from "../../rollout/gates/gate.ts";
+import { checkSkew } from "../../rollout/gates/skew.ts";
+import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
 import type { Party } from "../../rollout/party.ts";
-import type { SkewWrite } from "../../rollout/skew-write.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import { explainSkip } from "../../wording/explain-skip.ts";
 import { findLockstepInto, findParty, isFresh, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

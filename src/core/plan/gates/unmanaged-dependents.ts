@@ -1,7 +1,7 @@
-import type { Blocker } from "../../rollout/blocker.ts";
-import { lowersFloor, mayBeLower } from "../../rollout/check-dependent.ts";
-import { declaredVersion } from "../../rollout/declared-version.ts";
-import type { SkewWrite } from "../../rollout/skew-write.ts";
+import { declaredVersion } from "../../graph/declared-version.ts";
+import { lowersFloor, mayBeLower } from "../../rollout/gates/dependent-skew.ts";
+import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import { unseenBlocker } from "../context/unseen-kind.ts";
 import { ask, isFresh, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

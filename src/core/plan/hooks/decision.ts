@@ -1,8 +1,8 @@
 import { type Hook, isHookTask } from "../../hooks/annotations.ts";
 import { RETRY_KEY } from "../../hooks/state.ts";
 import { stackObjectName } from "../../inventory/stack-object-name.ts";
-import { assessHealth } from "../../rollout/assess-health.ts";
-import type { Blocker } from "../../rollout/blocker.ts";
+import { assessHealth } from "../../rollout/health/health.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import { decideObject, findBackOff } from "../apply/object-decision.ts";
 import { planStep } from "../apply/step.ts";
 import { findStop } from "../apply/stop.ts";

@@ -4,6 +4,7 @@ import type { Transferred } from "../../drift/attribute-transferred.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fight.ts";
 import type { SeenHistory } from "../../drift/seen-edits.ts";
 import type { Association } from "../../graph/associations/catalogue.ts";
+import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Graph } from "../../graph/model/edge.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { Mode } from "../../mode.ts";
@@ -17,10 +18,9 @@ import type { IgnoreRule } from "../../released/ignore-rule.ts";
 import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
 import type { SourceView } from "../../restart/source-view.ts";
-import type { VersionPaths } from "../../rollout/declared-version.ts";
-import type { ExternalReading } from "../../rollout/external-answer.ts";
 import type { HealthRules } from "../../rollout/health-rule.ts";
-import type { RolloutReading } from "../../rollout/rollout-reading.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
+import type { ExternalReading } from "../../rollout/versions/external.ts";
 import type { NotedSources } from "./noted-sources.ts";
 
 /** Who we are and how this stack is to be treated. The same for every pass until the config changes. */

@@ -11,8 +11,8 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../object/object-id.ts";
-import { assessHealth } from "../../rollout/assess-health.ts";
-import type { RolloutReading } from "../../rollout/rollout-reading.ts";
+import { assessHealth } from "../../rollout/health/health.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
 import { ask, type World } from "../context/world.ts";
 import { type Hearing, isOfSibling, type Look, type Sibling } from "../model/look.ts";

@@ -6,7 +6,7 @@ import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
 import { restartChoice, templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
 import { findSources } from "../../restart/sources.ts";
-import { restsByStrategy } from "../../rollout/rests-by-strategy.ts";
+import { restsByStrategy } from "../../rollout/health/update-strategy.ts";
 import type { World } from "../context/world.ts";
 import { type Intent, markIntent } from "../desired/intent.ts";
 import { isOtherThan, type LastApplied, type ObjectCase } from "../desired/object-case.ts";

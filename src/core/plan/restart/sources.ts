@@ -5,7 +5,7 @@ import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../restart/ma
 import { isLabelled, restartChoice } from "../../restart/rules.ts";
 import { listKey, type SourceReading, sourceId } from "../../restart/source-view.ts";
 import type { UsedSource } from "../../restart/sources.ts";
-import type { Blocker } from "../../rollout/blocker.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import { ask, type World } from "../context/world.ts";
 import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

@@ -5,7 +5,7 @@ import { objectKey } from "../../object/object-id.ts";
 import { readablePath } from "../../report/readable-path.ts";
 import { shortText } from "../../report/short-text.ts";
 import type { ConditionStatus } from "../../report/status-document.ts";
-import type { VersionReading } from "../../rollout/running-versions.ts";
+import type { VersionReading } from "../../rollout/versions/running.ts";
 import { explainSkip } from "../../wording/explain-skip.ts";
 import { carriesWanted } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

@@ -1,5 +1,5 @@
-import type { Blocker } from "../../rollout/blocker.ts";
-import type { GateOverride } from "../../rollout/gate-finding.ts";
+import type { GateOverride } from "../../rollout/gates/finding.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import { type DriftDecision, NO_DRIFT } from "../drift/detection.ts";
 import type { FightDecision } from "../drift/fights.ts";
 import type { ObjectMemory, WriteRefusal } from "../model/look.ts";

@@ -1,4 +1,5 @@
 import { findUnadoptable } from "../../adopt/find-unadoptable.ts";
+import { declaredVersion } from "../../graph/declared-version.ts";
 import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -6,8 +7,7 @@ import { isTerminating, uidOf } from "../../object/live-object.ts";
 import { standingOf } from "../../ownership/foreign-rules.ts";
 import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
 import type { ObjectAction } from "../../report/status-document.ts";
-import { declaredVersion } from "../../rollout/declared-version.ts";
-import { readVersions, type VersionReading } from "../../rollout/running-versions.ts";
+import { readVersions, type VersionReading } from "../../rollout/versions/running.ts";
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
 import { type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";

@@ -1,12 +1,12 @@
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import type { ConditionStatus, Phase } from "../../report/status-document.ts";
-import { assessProgress } from "../../rollout/assess-progress.ts";
-import type { StallCause, Verdict } from "../../rollout/blocker.ts";
-import { findStallCause } from "../../rollout/find-stall-cause.ts";
-import { hasNeverWrittenStatus } from "../../rollout/has-never-written-status.ts";
-import { assessRolledOut } from "../../rollout/rolled-out.ts";
-import type { RolloutReading } from "../../rollout/rollout-reading.ts";
+import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
+import { hasNeverWrittenStatus } from "../../rollout/health/health.ts";
+import { assessProgress } from "../../rollout/health/progress.ts";
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
+import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findParty, type World } from "../context/world.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

@@ -1,10 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { describeFields } from "../../../../src/core/expression/describe-fields.ts";
-import { evaluateExpression } from "../../../../src/core/expression/evaluate-expression.ts";
-import {
-  parseExpression,
-  parseFieldPath,
-} from "../../../../src/core/expression/parse-expression.ts";
+import { describeFields } from "../../../../src/core/expression/description.ts";
+import { evaluateExpression } from "../../../../src/core/expression/evaluation.ts";
+import { parseExpression, parseFieldPath } from "../../../../src/core/expression/parser.ts";
 import { yaml } from "../../../support/graph-builders.ts";
 
 const BODY = yaml(`

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { memberPath } from "../../../../src/core/expression/field-path.ts";
+import type { VersionPath } from "../../../../src/core/graph/declared-version.ts";
 import { renderGraph } from "../../../../src/core/graph/diagram.ts";
 import { describeGraph } from "../../../../src/core/graph/document.ts";
-import type { VersionPath } from "../../../../src/core/rollout/declared-version.ts";
 import { graphOf, manifest } from "../../../support/graph-builders.ts";
 import { keyFrom } from "../../../support/look-builder.ts";
 

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../src/core/plan/plan-pass.ts";
-import type { RolloutReading } from "../../../../src/core/rollout/rollout-reading.ts";
+import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
 import { decide } from "../../../support/decide.ts";
 import { manifest, yaml } from "../../../support/graph-builders.ts";
 import {

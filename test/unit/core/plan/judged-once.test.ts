@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { buildWorld } from "../../../../src/core/plan/context/world.ts";
 import { isSettledByOthers } from "../../../../src/core/plan/desired/live-match.ts";
-import { assessRolledOut } from "../../../../src/core/rollout/rolled-out.ts";
+import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
 import { manifest } from "../../../support/graph-builders.ts";
 import { appliedAt, keyFrom, lookOf } from "../../../support/look-builder.ts";
 import { partyOf, workload } from "../../../support/rollout-builders.ts";

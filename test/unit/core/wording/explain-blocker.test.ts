@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { assessRolledOut } from "../../../../src/core/rollout/rolled-out.ts";
+import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
 import { explainBlocker } from "../../../../src/core/wording/explain-blocker.ts";
 import { elastic, partyOf } from "../../../support/rollout-builders.ts";
 import { blockerStatus } from "../../../support/status-builder.ts";

@@ -5,7 +5,7 @@ import {
   EXTERNAL_FAULTS,
   type ExternalAnswer,
   externalKey,
-} from "../../../../../src/core/rollout/external-answer.ts";
+} from "../../../../../src/core/rollout/versions/external.ts";
 import { type Answers, decide } from "../../../../support/decide.ts";
 import { idFrom, manifest, yaml } from "../../../../support/graph-builders.ts";
 import {

@@ -6,7 +6,7 @@ import {
 } from "../../../../../src/core/config/check-expression.ts";
 import type { Checked } from "../../../../../src/core/config/checked.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { compileHealth } from "../../../../../src/core/rollout/compile-health.ts";
+import { compileHealth } from "../../../../../src/core/rollout/health/compile-health.ts";
 import { decide } from "../../../../support/decide.ts";
 import { manifest } from "../../../../support/graph-builders.ts";
 import { appliedAt, lookOf, NEW } from "../../../../support/look-builder.ts";

@@ -1,0 +1,185 @@
+import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
+import { findPodRevisions } from "../pods/revisions.ts";
+import type { RolloutReading } from "../reading.ts";
+import { conditionOf, conditionStatus, conditionText, statusCount } from "../status.ts";
+import { failed, firstShut, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
+import { withStrategy } from "./update-strategy.ts";
+
+/** `spec.progressDeadlineSeconds` that switches the deadline, and with it the condition, off. */
+const NO_DEADLINE = 2_147_483_647;
+
+/**
+ * A Deployment is rolled out when the controller counts all replicas as updated and available **and** no pod of an older
+ * template is there any more, be it terminating. A paused one never is.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
+ */
+export function assessDeployment(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const want = numberAt(object, "spec", "replicas") ?? 1;
+  return firstShut([
+    assessPause(object),
+    assessDeadline(object),
+    assessRevisions(reading, want),
+    assessCount({ have: statusCount(object, "replicas"), want, word: "created" }, "RollingOut"),
+    assessCount(
+      { have: statusCount(object, "updatedReplicas"), want, word: "updated" },
+      "RollingOut",
+    ),
+    assessExtra(object, want),
+    assessCount(
+      { have: statusCount(object, "availableReplicas"), want, word: "available" },
+      "NotReady",
+    ),
+    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
+    assessConditions(object),
+  ]);
+}
+
+function assessPause(body: JsonObject): Verdict {
+  return valueAt(body, "spec", "paused") === true
+    ? waiting("RollingOut", "it is paused (spec.paused)")
+    : OK;
+}
+
+function assessDeadline(body: JsonObject): Verdict {
+  return textAt(conditionOf(body, "Progressing"), "reason") === "ProgressDeadlineExceeded"
+    ? failed(conditionText(body, "Progressing"))
+    : OK;
+}
+
+function assessExtra(body: JsonObject, want: number): Verdict {
+  const extra = (statusCount(body, "replicas") ?? 0) - want;
+  return extra > 0 ? waiting("RollingOut", `${extra} pods more than the desired ${want}`) : OK;
+}
+
+function assessConditions(body: JsonObject): Verdict {
+  const deadline = numberAt(body, "spec", "progressDeadlineSeconds") ?? NO_DEADLINE;
+  const isProgressKnown =
+    deadline === NO_DEADLINE ||
+    (conditionStatus(body, "Progressing") === "True" &&
+      textAt(conditionOf(body, "Progressing"), "reason") === "NewReplicaSetAvailable");
+  if (!isProgressKnown) return waiting("RollingOut", conditionText(body, "Progressing"));
+  return conditionStatus(body, "Available") === "True"
+    ? OK
+    : waiting("NotReady", conditionText(body, "Available"));
+}
+
+/**
+ * A StatefulSet is rolled out when every pod is of the update revision and available. A partition or the strategy
+ * OnDelete leaves pods of the older revision in place: that is a mixed set, and it is said so.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#update-strategies
+ */
+export function assessStatefulSet(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const want = numberAt(object, "spec", "replicas") ?? 1;
+  return firstShut([
+    textAt(object, "status", "updateRevision") === undefined
+      ? waiting("NotObserved", "its status has no update revision")
+      : OK,
+    withStrategy(object, assessRevisions(reading, want)),
+    assessCount({ have: statusCount(object, "replicas"), want, word: "created" }, "RollingOut"),
+    withStrategy(
+      object,
+      assessCount(
+        { have: statusCount(object, "updatedReplicas"), want, word: "updated" },
+        "RollingOut",
+      ),
+    ),
+    (statusCount(object, "replicas") ?? 0) > want
+      ? waiting("RollingOut", `${statusCount(object, "replicas")} pods, ${want} wanted`)
+      : OK,
+    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
+    assessCount(
+      { have: statusCount(object, "availableReplicas"), want, word: "available" },
+      "NotReady",
+    ),
+  ]);
+}
+
+/**
+ * A DaemonSet is rolled out when every node that wants a pod has an available one of the present revision and no older
+ * one is left.
+ *
+ * @see https://kubernetes.io/docs/tasks/manage-daemon/update-daemon-set/
+ */
+export function assessDaemonSet(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const want = statusCount(object, "desiredNumberScheduled");
+  if (want === undefined) return waiting("NotObserved", "its status has no node count yet");
+  return firstShut([
+    assessCount(
+      { have: statusCount(object, "currentNumberScheduled"), want, word: "created" },
+      "RollingOut",
+    ),
+    withStrategy(object, assessRevisions(reading, want)),
+    withStrategy(
+      object,
+      assessCount(
+        { have: statusCount(object, "updatedNumberScheduled"), want, word: "updated" },
+        "RollingOut",
+      ),
+    ),
+    assessCount(
+      { have: statusCount(object, "numberAvailable"), want, word: "available" },
+      "NotReady",
+    ),
+    assessCount({ have: statusCount(object, "numberReady"), want, word: "ready" }, "NotReady"),
+  ]);
+}
+
+/**
+ * A ReplicaSet (or ReplicationController) is ready when its count of pods is there and available. It never replaces pods
+ * after a change of its template: that shows only in their versions.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
+ */
+export function assessReplicaSet(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const want = numberAt(object, "spec", "replicas") ?? 1;
+  return firstShut([
+    conditionStatus(object, "ReplicaFailure") === "True"
+      ? waiting("NotReady", conditionText(object, "ReplicaFailure"))
+      : OK,
+    assessCount(
+      { have: statusCount(object, "fullyLabeledReplicas"), want, word: "labelled" },
+      "RollingOut",
+    ),
+    assessCount(
+      { have: statusCount(object, "availableReplicas"), want, word: "available" },
+      "NotReady",
+    ),
+    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
+    (statusCount(object, "replicas") ?? 0) > want
+      ? waiting("RollingOut", `${statusCount(object, "replicas")} pods, ${want} wanted`)
+      : OK,
+  ]);
+}
+
+/** Waits while a count of the status is below the wanted one: `2 of 3 pods ready`. An absent count is zero. */
+function assessCount(
+  count: { readonly have: number | undefined; readonly want: number; readonly word: string },
+  reason: ReasonCode,
+): Verdict {
+  const have = count.have ?? 0;
+  return have >= count.want ? OK : waiting(reason, `${have} of ${count.want} pods ${count.word}`);
+}
+
+/**
+ * Waits while pods of an older revision are there, terminating ones included, or fewer of the present one than wanted.
+ * Counted from the pods of the reading, because a status does not count terminating pods.
+ */
+function assessRevisions(reading: RolloutReading, want: number): Verdict {
+  const { old, updatedToStay } = findPodRevisions(reading);
+  if (old.length === 0 && updatedToStay >= want) return OK;
+  const updated = `${Math.min(updatedToStay, want)} of ${want} pods updated`;
+  return waiting(
+    "RollingOut",
+    old.length === 0 ? updated : `${updated}, ${oldPodsText(old.length)}`,
+  );
+}
+
+function oldPodsText(count: number): string {
+  return `${count} old ${count === 1 ? "pod" : "pods"} remaining`;
+}

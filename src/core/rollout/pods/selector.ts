@@ -1,0 +1,62 @@
+import { type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
+import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+
+/** Which pods may be those of an object; `undefined`: it has none to look for. */
+interface PodSelection {
+  /** As a LabelSelector. */
+  readonly selector: JsonObject;
+  /** Pods of a Deployment belong to it through ReplicaSets, which the same selector finds. */
+  readonly hasReplicaSets: boolean;
+}
+
+/** The labels by which the pods of an object are found; the rules then check owner and selector. */
+export function podSelectionOf(object: JsonObject): PodSelection | undefined {
+  const family = workloadFamilyOf(object);
+  if (family === "Pod") return undefined;
+  if (family === "CronJob") return { selector: OF_A_JOB, hasReplicaSets: false };
+  if (family !== undefined) {
+    const selector = objectAt(object, "spec", "selector") ?? NOTHING;
+    return { selector, hasReplicaSets: family === "Deployment" };
+  }
+  if (!isElasticKind(object)) return undefined;
+  const { group, kind, name } = idOf(object);
+  const label = kind === "Elasticsearch" ? "cluster-name" : "name";
+  return { selector: { matchLabels: { [`${group}/${label}`]: name } }, hasReplicaSets: false };
+}
+
+/** A CronJob has no selector; its pods are those of its Jobs. */
+const OF_A_JOB: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
+
+/** No object has a label without a name. */
+const NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };
+
+/**
+ * A `metav1.LabelSelector` as the text of a `labelSelector` query.
+ *
+ * @returns empty for a selector that selects everything or that is missing.
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
+ */
+export function labelSelectorText(selector: JsonObject | undefined): string {
+  const equalities = Object.entries(objectAt(selector, "matchLabels") ?? {}).flatMap(
+    ([key, value]) => (typeof value === "string" ? [`${key}=${value}`] : []),
+  );
+  const expressions = listAt(selector, "matchExpressions").flatMap((expression) => {
+    const key = textAt(expression, "key") ?? "";
+    const values = listAt(expression, "values").map(String).join(",");
+    switch (textAt(expression, "operator")) {
+      case "In":
+        return [`${key} in (${values})`];
+      case "NotIn":
+        return [`${key} notin (${values})`];
+      case "Exists":
+        return [key];
+      case "DoesNotExist":
+        return [`!${key}`];
+      case undefined:
+      default:
+        return [];
+    }
+  });
+  return [...equalities, ...expressions].join(",");
+}
