@@ -1,4 +1,4 @@
-import type { ClusterErrorCode } from "../core/cluster-error.ts";
+import type { ClusterErrorCode } from "../core/base/errors.ts";
 import type { SeenEdit } from "../core/drift/seen-edits.ts";
 import type { JsonObject } from "../core/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../core/object/object-id.ts";

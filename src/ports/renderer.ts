@@ -1,5 +1,5 @@
-import type { SelectedFile } from "../core/manifest/select-files.ts";
-import type { TreeEntry } from "../core/manifest/tree-entry.ts";
+import type { SelectedFile } from "../core/manifest/files/selection.ts";
+import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
 import type { Capabilities, RenderedFile } from "../core/render/rendered-file.ts";
 import type { HelmSettings } from "../core/render/settings.ts";
 import type { SourcePort } from "./source-port.ts";

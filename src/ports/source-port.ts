@@ -1,4 +1,4 @@
-import type { TreeEntry } from "../core/manifest/tree-entry.ts";
+import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
 
 /** How one commit stands to another. `unknown`: history is too short to say. */
 export type Relation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";

@@ -1,4 +1,4 @@
-import { shortCommit } from "../core/wording/short-commit.ts";
+import { shortCommit } from "../core/base/text.ts";
 import { element, type PageNode } from "./page-node.ts";
 
 /** A commit as people read it; the whole one is its title. */

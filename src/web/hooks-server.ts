@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { AgentError } from "../core/agent-error.ts";
+import { AgentError } from "../core/base/errors.ts";
+import { maskCredentials } from "../core/base/masking.ts";
+import { visibleText } from "../core/base/text.ts";
 import type { Listen } from "../core/config/agent-config.ts";
-import { maskCredentials } from "../core/report/mask-credentials.ts";
-import { visibleText } from "../core/report/visible-text.ts";
 import type { LogFields, LogPort } from "../ports/log-port.ts";
 import type { HookMetrics, HookOutcome } from "../ports/metrics-port.ts";
 import { type Answer, textAnswer, writeHead } from "./answer.ts";

@@ -1,5 +1,5 @@
 import type { Listen } from "../core/config/agent-config.ts";
-import { isLoopback } from "../core/config/loopback.ts";
+import { isLoopback } from "../core/config/values/network.ts";
 
 const WILDCARD: readonly string[] = ["0.0.0.0", "[::]"];
 

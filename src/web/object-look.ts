@@ -1,5 +1,5 @@
-import type { ObjectStatus, Phase } from "../core/report/status-document.ts";
-import { PHASE_NAMES } from "../core/wording/phase-names.ts";
+import type { ObjectStatus, Phase } from "../core/documents/status-document.ts";
+import { PHASE_NAMES } from "../core/messages/objects.ts";
 import type { IconName } from "./icon.ts";
 
 /** What a person who looks at many objects wants to tell apart. */

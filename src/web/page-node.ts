@@ -1,4 +1,4 @@
-import { visibleText } from "../core/report/visible-text.ts";
+import { visibleText } from "../core/base/text.ts";
 
 /**
  * A piece of the page as data: the server makes HTML of it, the browser changes its elements after it. An element whose

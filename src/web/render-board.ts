@@ -1,6 +1,6 @@
-import type { ObjectStatus } from "../core/report/status-document.ts";
-import { countText } from "../core/wording/count-text.ts";
-import { groupByTier } from "../core/wording/group-by-tier.ts";
+import { countText } from "../core/base/text.ts";
+import type { ObjectStatus } from "../core/documents/status-document.ts";
+import { groupByTier } from "../core/messages/objects.ts";
 import { anchor } from "./anchor.ts";
 import { type IconName, icon } from "./icon.ts";
 import { type ObjectGroup, objectLook, phasesOf } from "./object-look.ts";

@@ -1,14 +1,13 @@
-import { parseObjectId } from "../core/object/object-id.ts";
 import type {
   BlockerStatus,
   ConditionStatus,
   ObjectStatus,
-} from "../core/report/status-document.ts";
-import { describeVersion } from "../core/wording/describe-version.ts";
-import { explainCause } from "../core/wording/explain-cause.ts";
-import { heldSentence } from "../core/wording/explain-held.ts";
-import { explainMode } from "../core/wording/explain-mode.ts";
-import { explainReleases } from "../core/wording/explain-releases.ts";
+} from "../core/documents/status-document.ts";
+import { explainCause, heldSentence } from "../core/messages/blockers.ts";
+import { explainReleases } from "../core/messages/drift.ts";
+import { describeVersion } from "../core/messages/objects.ts";
+import { explainMode } from "../core/messages/stack-state.ts";
+import { parseObjectId } from "../core/object/object-id.ts";
 import { commitElement } from "./commit-element.ts";
 import { type IconName, icon } from "./icon.ts";
 import { objectLook } from "./object-look.ts";

@@ -1,6 +1,5 @@
-import { countText } from "../core/wording/count-text.ts";
-import { describeProblem } from "../core/wording/describe-problem.ts";
-import { describeRefusal } from "../core/wording/describe-refusal.ts";
+import { countText } from "../core/base/text.ts";
+import { describeProblem, describeRefusal } from "../core/messages/errors.ts";
 import { anchor } from "./anchor.ts";
 import { icon } from "./icon.ts";
 import { type Content, element, type PageNode, spaced } from "./page-node.ts";

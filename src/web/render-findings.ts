@@ -1,19 +1,17 @@
-import { findDriftTime } from "../core/report/drift-time.ts";
-import { readablePath } from "../core/report/readable-path.ts";
+import { countText } from "../core/base/text.ts";
+import { findDriftTime } from "../core/documents/drift-entries.ts";
 import {
   DRIFTS_KEPT_MAX,
   type DriftStatus,
   type FightStatus,
   type OrphanStatus,
   type RestartStatus,
-} from "../core/report/status-document.ts";
-import { countText } from "../core/wording/count-text.ts";
-import { explainAction, explainChange } from "../core/wording/explain-change.ts";
-import { explainPace } from "../core/wording/explain-fight.ts";
-import { explainOrphan } from "../core/wording/explain-orphan.ts";
-import { explainDeclined, explainPullRequest } from "../core/wording/explain-pull-request.ts";
-import { explainRestart } from "../core/wording/explain-restart.ts";
-import { isOpen } from "../core/wording/is-open.ts";
+} from "../core/documents/status-document.ts";
+import { isOpen } from "../core/documents/status-predicates.ts";
+import { explainDeclined, explainPullRequest } from "../core/messages/adoption.ts";
+import { explainAction, explainChange, explainPace } from "../core/messages/drift.ts";
+import { explainOrphan, explainRestart } from "../core/messages/outcomes.ts";
+import { readablePath } from "../core/object/pointer.ts";
 import { anchor } from "./anchor.ts";
 import { icon } from "./icon.ts";
 import { type Content, element, type PageNode, spaced } from "./page-node.ts";

@@ -1,5 +1,5 @@
+import { countText } from "../core/base/text.ts";
 import type { PageDocument } from "../core/report/page-document.ts";
-import { countText } from "../core/wording/count-text.ts";
 import { anchor } from "./anchor.ts";
 import { type Content, element, type PageNode, spaced } from "./page-node.ts";
 import { renderStack, stackState, stateLine } from "./render-stack.ts";

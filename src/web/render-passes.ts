@@ -1,5 +1,5 @@
+import { countText } from "../core/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../core/report/page-document.ts";
-import { countText } from "../core/wording/count-text.ts";
 import { anchor } from "./anchor.ts";
 import { commitElement } from "./commit-element.ts";
 import { type IconName, icon } from "./icon.ts";

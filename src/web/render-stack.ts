@@ -1,7 +1,7 @@
+import { shortCommit } from "../core/base/text.ts";
+import { describeState, type StateInWords } from "../core/messages/stack-state.ts";
 import type { PageStack } from "../core/report/page-document.ts";
 import { describeRef, followsBranch } from "../core/source/ref.ts";
-import { describeState, type StateInWords } from "../core/wording/describe-state.ts";
-import { shortCommit } from "../core/wording/short-commit.ts";
 import { anchor } from "./anchor.ts";
 import { commitElement } from "./commit-element.ts";
 import { type IconName, icon } from "./icon.ts";

@@ -1,6 +1,6 @@
+import type { ObjectStatus } from "../core/documents/status-document.ts";
+import { type Naming, nameObjects } from "../core/messages/objects.ts";
 import type { PageStack } from "../core/report/page-document.ts";
-import type { ObjectStatus } from "../core/report/status-document.ts";
-import { type Naming, nameObjects } from "../core/wording/name-objects.ts";
 import { anchor } from "./anchor.ts";
 import { type Content, element } from "./page-node.ts";
 

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { ListenError, type ListenErrorCode } from "../core/base/errors.ts";
 import type { Listen } from "../core/config/agent-config.ts";
-import { ListenError, type ListenErrorCode } from "../core/listen-error.ts";
 import { limitConnections } from "./limit-connections.ts";
 
 export interface ListenerOptions {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { groupBy } from "../../src/core/graph/group-by.ts";
+import { groupBy } from "../../src/core/base/group-by.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -10,7 +11,6 @@ import {
   objectAt,
   valueAt,
 } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { takeDice } from "../simulation/dice.ts";
 import { drawEdits, type MadeEdit, patchOf, styledFiles } from "../support/adopted-stack.ts";
 import { auditMark } from "../support/audit-log.ts";

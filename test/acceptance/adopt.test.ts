@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findAdoptable } from "../../src/agent/operations/preview.ts";
-import { planAdoption } from "../../src/core/adopt/plan-adoption.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import { planAdoption } from "../../src/core/adopt/plan.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";
 import type { Target } from "../support/kube-client.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { DriftStatus, StackStatus } from "../../src/core/report/status-document.ts";
+import type { DriftStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import { drawHistory } from "../support/draw-history.ts";
 import { type FieldRecord, judgeNames } from "../support/field-record.ts";
 import { idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
+import { explainFight } from "../../src/core/messages/drift.ts";
 import { numberAt, textAt } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
-import { explainFight } from "../../src/core/wording/explain-fight.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   contestOf,

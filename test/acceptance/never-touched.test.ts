@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
+import type { DriftStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import { isJsonList, objectAt, textAt, valueAt } from "../../src/core/object/json.ts";
-import type { DriftStatus, StackStatus } from "../../src/core/report/status-document.ts";
 import { passUntil } from "../support/follow-stack.ts";
 import { type Target, targetOf } from "../support/kube-client.ts";
 import { deployment, manifestFiles } from "../support/kube-manifests.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import type { ObjectStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import type { ObjectStatus, StackStatus } from "../../src/core/report/status-document.ts";
 import { auditMark, briefEntry } from "../support/audit-log.ts";
 import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../support/elastic-operator.ts";

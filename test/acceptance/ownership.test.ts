@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import type { DriftStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt, valueAt } from "../../src/core/object/json.ts";
-import type { DriftStatus } from "../../src/core/report/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";
 import type { Target } from "../support/kube-client.ts";

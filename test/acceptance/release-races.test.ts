@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { letGo } from "../../src/agent/operations/release/object.ts";
 import { letGoOfStack, ownersOf } from "../../src/agent/operations/release/stack.ts";
+import type { ReleasedObject } from "../../src/core/documents/release-document.ts";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
 import { annotationOf, idOf, labelOf, uidOf } from "../../src/core/object/live-object.ts";
-import type { ReleasedObject } from "../../src/core/report/release-document.ts";
 import { eventually } from "../support/eventually.ts";
 import { type Interposed, interpose } from "../support/interpose.ts";
 import type { Target } from "../support/kube-client.ts";

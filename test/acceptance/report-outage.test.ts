@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { isJsonObject, type JsonObject, textAt } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { eventually } from "../support/eventually.ts";
 import { passes } from "../support/follow-stack.ts";
 import type { GiteaWorld } from "../support/forge-world.ts";

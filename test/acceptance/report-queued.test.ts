@@ -1,8 +1,8 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { settleReport } from "../../src/agent/publish/reports.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { passes } from "../support/follow-stack.ts";
 import { type HOSTS, type HostedRepository, hostRepository } from "../support/hosted-repository.ts";
 import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { settleReport } from "../../src/agent/publish/reports.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { passes } from "../support/follow-stack.ts";
 import { git } from "../support/git-repository.ts";
 import { HOSTS, hostRepository } from "../support/hosted-repository.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";
 import { passes, writesSince } from "../support/follow-stack.ts";

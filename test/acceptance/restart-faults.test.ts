@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import { contentDigest } from "../support/content-digest.ts";
 import { eventually } from "../support/eventually.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { suspendStack } from "../../src/agent/operations/controls.ts";
 import { renderStatus } from "../../src/cli/status/report.ts";
 import { PLAIN } from "../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { auditMark, briefEntry } from "../support/audit-log.ts";
 import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
 import { idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";

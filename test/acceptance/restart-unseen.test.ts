@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import { objectAt } from "../../src/core/object/json.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import type { ObjectStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import type { ObjectStatus } from "../../src/core/report/status-document.ts";
 import { EARLIER_TOOLS } from "../support/earlier-tools.ts";
 import { eventually } from "../support/eventually.ts";
 import { passUntil } from "../support/follow-stack.ts";

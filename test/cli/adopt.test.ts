@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { adoptionDocumentSchema } from "../../src/core/report/published-answers.ts";
+import { adoptionDocumentSchema } from "../../src/core/documents/published-answers.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { describeReal } from "../support/real-cluster.ts";
 import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";

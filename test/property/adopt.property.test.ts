@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { AdoptableDrift } from "../../src/core/adopt/adoption.ts";
-import { parsePath } from "../../src/core/adopt/parse-path.ts";
-import { planAdoption } from "../../src/core/adopt/plan-adoption.ts";
+import { parsePath } from "../../src/core/adopt/paths.ts";
+import { planAdoption } from "../../src/core/adopt/plan.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../src/core/manifest/parse-file.ts";
-import { parseYaml } from "../../src/core/manifest/parse-yaml.ts";
+import { parseFile } from "../../src/core/manifest/parsing/file.ts";
+import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
 import { type Json, type Step, valueAt } from "../../src/core/object/json.ts";
 import type { PathElement } from "../../src/core/ownership/field-path.ts";
 import { formatPath } from "../../src/core/ownership/format-path.ts";

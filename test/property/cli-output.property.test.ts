@@ -12,8 +12,8 @@ import type { Line, Span } from "../../src/cli/terminal/line.ts";
 import { paintLine } from "../../src/cli/terminal/paint.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
 import { textWidth } from "../../src/cli/terminal/text-width.ts";
-import { redactAgain } from "../../src/core/report/redact-value.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import { redactAgain } from "../../src/core/documents/redaction.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { NOW_MS } from "../support/status-builder.ts";
 
 /** Anything that moves a cursor, colours, hides or turns text. */

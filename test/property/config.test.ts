@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { validate } from "node-cron";
 import { describe, expect, test } from "vitest";
-import { checkManagerPattern } from "../../src/core/config/check-manager-pattern.ts";
-import { checkSchedule } from "../../src/core/config/check-schedule.ts";
-import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
+import { checkManagerPattern } from "../../src/core/config/values/rules.ts";
+import { checkSchedule } from "../../src/core/config/values/schedule.ts";
 import { MINIMAL_CONFIG } from "../support/config-text.ts";
 import { runs } from "../support/property-runs.ts";
 

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { compareText } from "../../src/core/base/text.ts";
 import type { Json } from "../../src/core/object/json.ts";
-import { compareText } from "../../src/core/ownership/compare-text.ts";
 import type { FieldPath, PathElement } from "../../src/core/ownership/field-path.ts";
 import {
   differenceSets,

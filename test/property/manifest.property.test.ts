@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { assembleManifests } from "../../src/core/manifest/assemble-manifests.ts";
-import { base64Of } from "../../src/core/manifest/base64-of.ts";
-import { parseFile } from "../../src/core/manifest/parse-file.ts";
-import { parseYaml } from "../../src/core/manifest/parse-yaml.ts";
-import { selectFiles } from "../../src/core/manifest/select-files.ts";
-import type { TreeEntry } from "../../src/core/manifest/tree-entry.ts";
-import type { WrittenManifest } from "../../src/core/manifest/written-manifest.ts";
+import { base64Of } from "../../src/core/base/encoding.ts";
+import { selectFiles } from "../../src/core/manifest/files/selection.ts";
+import type { TreeEntry } from "../../src/core/manifest/files/source-tree.ts";
+import type { WrittenManifest } from "../../src/core/manifest/manifest.ts";
+import { assembleManifests } from "../../src/core/manifest/parsing/assembly.ts";
+import { parseFile } from "../../src/core/manifest/parsing/file.ts";
+import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
 import { runs } from "../support/property-runs.ts";
 
 /** Pieces that make YAML break in many ways when they are put together at random. */

@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { driftReportSchema } from "../../src/core/documents/published-schemas.ts";
 import type { Json } from "../../src/core/object/json.ts";
-import { describeDrift } from "../../src/core/report/describe-drift.ts";
-import { parseReport } from "../../src/core/report/parse-report.ts";
-import { planReport, type ReportDecision } from "../../src/core/report/plan-report.ts";
-import { driftReportSchema } from "../../src/core/report/published-schemas.ts";
-import { EMPTY_QUEUE } from "../../src/core/report/report-queue.ts";
+import { describeDrift } from "../../src/core/report/entries/drift.ts";
+import { parseReport } from "../../src/core/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
+import { EMPTY_QUEUE } from "../../src/core/report/queue.ts";
 import { runs } from "../support/property-runs.ts";
 import { graphOf } from "../support/report-builder.ts";
 

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { auditMark } from "../support/audit-log.ts";
 import { eventually } from "../support/eventually.ts";
 import { type FollowedTemplates, followTemplates } from "../support/follow-templates.ts";

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import type { Dice } from "./dice.ts";
 import { LateRequests, serveUnheard } from "./late-requests.ts";
 import { Killed, type RequestLine, WRITES } from "./sim-port.ts";

@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../src/core/control-keys.ts";
+import { CONTROL_KEYS } from "../../src/core/base/control-keys.ts";
 import { labelOf } from "../../src/core/object/live-object.ts";
 import type { Commit } from "./commit.ts";
 import type { Moment } from "./observer.ts";

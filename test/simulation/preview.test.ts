@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { previewStack } from "../../src/agent/operations/preview.ts";
 import { runPass } from "../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../src/agent/source/tracker.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
 import { short } from "../support/graph-builders.ts";
 import { keyFrom } from "../support/look-builder.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../src/agent/runtime/setup.ts";
 import { createWakeUp } from "../../src/agent/runtime/trigger.ts";
-import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
 import { manifestAtKey } from "../../src/core/plan/model/look.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";

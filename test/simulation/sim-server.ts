@@ -1,4 +1,4 @@
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
 import {
   idOf,

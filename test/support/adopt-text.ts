@@ -1,7 +1,7 @@
 import type { AdoptableDrift } from "../../src/core/adopt/adoption.ts";
-import { planAdoption } from "../../src/core/adopt/plan-adoption.ts";
+import { planAdoption } from "../../src/core/adopt/plan.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../src/core/manifest/parsing/file.ts";
 import type { Json } from "../../src/core/object/json.ts";
 
 export const FILE = "shop/all.yaml";

@@ -4,7 +4,7 @@ import {
 } from "../../src/adapters/external/create-external.ts";
 import { fetchVersion } from "../../src/adapters/external/fetch-version.ts";
 import { nameFault } from "../../src/adapters/external/name-fault.ts";
-import { checkExternalHost } from "../../src/core/config/check-external-host.ts";
+import { checkExternalHost } from "../../src/core/config/values/network.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { ExternalAnswer } from "../../src/core/rollout/versions/external.ts";
 import { secretData, type VersionServer } from "./version-server.ts";

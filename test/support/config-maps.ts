@@ -1,4 +1,4 @@
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
 import type { ObjectRef } from "../../src/core/object/object-id.ts";

@@ -1,4 +1,4 @@
-import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 
 /** The smallest config; its stack ends the text. */
 export const MINIMAL_CONFIG = `cluster: { name: demo, connect: kubeconfig }

@@ -1,5 +1,5 @@
+import type { ObjectStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import type { PageStack } from "../../src/core/report/page-document.ts";
-import type { ObjectStatus, StackStatus } from "../../src/core/report/status-document.ts";
 import { pageEdge, passRecord } from "./page-builder.ts";
 import { ago, objectStatus, stackStatus } from "./status-builder.ts";
 

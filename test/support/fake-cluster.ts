@@ -1,4 +1,4 @@
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
 import {

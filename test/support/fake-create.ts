@@ -1,4 +1,4 @@
-import { ClusterError } from "../../src/core/cluster-error.ts";
+import { ClusterError } from "../../src/core/base/errors.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../src/core/object/object-id.ts";
 import { applyObject } from "./server-side-apply.ts";

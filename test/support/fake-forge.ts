@@ -1,5 +1,5 @@
-import { choosePullRequest } from "../../src/adapters/forge/choose-pull-request.ts";
-import type { ForgeError } from "../../src/core/forge-error.ts";
+import { choosePullRequest } from "../../src/adapters/forge/pull-request.ts";
+import type { ForgeError } from "../../src/core/base/errors.ts";
 import type {
   BranchFile,
   CommitStatus,

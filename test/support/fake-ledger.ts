@@ -1,4 +1,4 @@
-import type { SourceError } from "../../src/core/source-error.ts";
+import type { SourceError } from "../../src/core/base/errors.ts";
 import type { LedgerChange, LedgerPort } from "../../src/ports/ledger-port.ts";
 
 /** A ledger branch in memory. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { TreeEntry } from "../../src/core/manifest/tree-entry.ts";
-import { SourceError } from "../../src/core/source-error.ts";
+import { SourceError } from "../../src/core/base/errors.ts";
+import type { TreeEntry } from "../../src/core/manifest/files/source-tree.ts";
 import type { Relation, SourcePort } from "../../src/ports/source-port.ts";
 
 /** A file's content, a symlink's target, or a submodule's commit. */

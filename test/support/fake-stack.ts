@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { contentKeys } from "../../src/adapters/digest/create-content-keys.ts";
 import { openStack, type Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../src/agent/runtime/setup.ts";
-import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
 import type { Renderer } from "../../src/ports/renderer.ts";
 import { FakeClock } from "./fake-clock.ts";

@@ -1,3 +1,4 @@
+import type { DriftStatus } from "../../src/core/documents/status-document.ts";
 import {
   canonicalText,
   isJsonList,
@@ -5,7 +6,6 @@ import {
   type Json,
   type JsonObject,
 } from "../../src/core/object/json.ts";
-import type { DriftStatus } from "../../src/core/report/status-document.ts";
 
 /** A test's own record of who wrote what, made of the answers to its own writes and of nothing else. */
 export interface FieldRecord {

@@ -1,5 +1,5 @@
+import type { FightStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import type { FightStatus, StackStatus } from "../../src/core/report/status-document.ts";
 import { auditMark, auditSince, briefEntry } from "./audit-log.ts";
 import { passUntil } from "./follow-stack.ts";
 import type { Files } from "./git-repository.ts";

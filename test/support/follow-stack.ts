@@ -1,4 +1,4 @@
-import type { StackStatus } from "../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { type AuditEntry, auditSince } from "./audit-log.ts";
 import { eventually } from "./eventually.ts";
 import type { TestStack } from "./test-stack.ts";

@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { ForgeError } from "../../src/core/forge-error.ts";
+import { ForgeError } from "../../src/core/base/errors.ts";
 
 /** What a call was refused with, once it is sure that no property of the error or of its causes holds the secret. */
 export async function forgeRefusal(work: Promise<unknown>, secret: string): Promise<ForgeError> {

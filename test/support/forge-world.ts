@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ForgeSurroundings, openForge } from "../../src/adapters/forge/open-forge.ts";
+import { type ForgeSurroundings, openForge } from "../../src/adapters/forge/connection.ts";
 import type { PullRequestConfig } from "../../src/core/config/agent-config.ts";
 import { isJsonList, type Json, textAt } from "../../src/core/object/json.ts";
 import type { ForgePort } from "../../src/ports/forge-port.ts";

@@ -5,6 +5,7 @@ import { onTestFinished } from "vitest";
 import { settleCommits } from "../../src/agent/publish/commit-statuses.ts";
 import { settleOffer } from "../../src/agent/publish/pull-requests.ts";
 import { settleReport } from "../../src/agent/publish/reports.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -13,7 +14,6 @@ import {
   numberAt,
   textAt,
 } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import type { GiteaWorld } from "./forge-world.ts";
 import type { GiteaClient } from "./gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { buildGraph } from "../../src/core/graph/graph.ts";
-import { isMember } from "../../src/core/inventory/is-member.ts";
+import { isMember } from "../../src/core/inventory/membership.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";

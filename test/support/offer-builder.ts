@@ -1,7 +1,7 @@
 import { canonicalText } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { noteOffers, type OfferRules } from "../../src/core/offer/note-offers.ts";
 import type { OfferableDrift, OfferBook, OfferedDrift } from "../../src/core/offer/offer.ts";
+import { noteOffers, type OfferRules } from "../../src/core/offer/tracking.ts";
 
 const DAY_MS = 86_400_000;
 export const RULES: OfferRules = { people: [], offerMs: 7 * DAY_MS };

@@ -1,5 +1,5 @@
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import type { PageDocument, PageStack, PassRecord } from "../../src/core/report/page-document.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import { ago } from "./status-builder.ts";
 
 /** A page about the stack `shop`. */

@@ -1,5 +1,5 @@
+import type { ObjectStatus } from "../../src/core/documents/status-document.ts";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
-import type { ObjectStatus } from "../../src/core/report/status-document.ts";
 import {
   BEATS,
   EDGES,

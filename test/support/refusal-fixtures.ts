@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { translateRefusal } from "../../src/adapters/kubernetes/http/api-errors.ts";
-import type { ClusterError } from "../../src/core/cluster-error.ts";
+import type { ClusterError } from "../../src/core/base/errors.ts";
 import { isJsonObject, type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
 
 /** An answer of kube-apiserver 1.34, as it came. */

@@ -1,3 +1,4 @@
+import type { DriftStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -5,7 +6,6 @@ import {
   objectAt,
   valueAt,
 } from "../../src/core/object/json.ts";
-import type { DriftStatus, StackStatus } from "../../src/core/report/status-document.ts";
 import { passUntil } from "./follow-stack.ts";
 import type { Target } from "./kube-client.ts";
 import { deployment } from "./kube-manifests.ts";

@@ -9,7 +9,7 @@ import { openRenderers } from "../../src/adapters/render/renderers.ts";
 import { selectSource } from "../../src/agent/render/files.ts";
 import { renderFiles } from "../../src/agent/render/outputs.ts";
 import { openSourceCache } from "../../src/agent/render/source-cache.ts";
-import { parseConfig } from "../../src/core/config/parse-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { canonicalText, isJsonObject, type JsonObject } from "../../src/core/object/json.ts";
 import type { Capabilities, RenderedFile } from "../../src/core/render/rendered-file.ts";
 import type { Renderer } from "../../src/ports/renderer.ts";

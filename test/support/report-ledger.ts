@@ -1,10 +1,10 @@
+import type { DriftReport } from "../../src/core/documents/drift-report.ts";
+import { redactAgain } from "../../src/core/documents/redaction.ts";
+import type { DriftStatus } from "../../src/core/documents/status-document.ts";
 import { canonicalText } from "../../src/core/object/json.ts";
-import type { DriftReport } from "../../src/core/report/drift-report.ts";
-import { parseReport } from "../../src/core/report/parse-report.ts";
-import { planReport, type ReportDecision } from "../../src/core/report/plan-report.ts";
-import { redactAgain } from "../../src/core/report/redact-value.ts";
-import { EMPTY_QUEUE, type ReportQueue } from "../../src/core/report/report-queue.ts";
-import type { DriftStatus } from "../../src/core/report/status-document.ts";
+import { parseReport } from "../../src/core/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
+import { EMPTY_QUEUE, type ReportQueue } from "../../src/core/report/queue.ts";
 import { graphOf } from "./report-builder.ts";
 import { driftStatus } from "./status-builder.ts";
 

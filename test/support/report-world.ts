@@ -1,6 +1,6 @@
-import { parseReport } from "../../src/core/report/parse-report.ts";
-import { redactAgain } from "../../src/core/report/redact-value.ts";
-import type { DriftStatus } from "../../src/core/report/status-document.ts";
+import { redactAgain } from "../../src/core/documents/redaction.ts";
+import type { DriftStatus } from "../../src/core/documents/status-document.ts";
+import { parseReport } from "../../src/core/report/json-report.ts";
 import type { FakeLedger } from "./fake-ledger.ts";
 import { driftStatus } from "./status-builder.ts";
 

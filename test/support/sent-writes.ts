@@ -1,6 +1,6 @@
 import { renderJson } from "../../src/cli/output/json.ts";
+import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { isJsonObject, listAt, textAt, textsAt } from "../../src/core/object/json.ts";
-import type { StackStatus } from "../../src/core/report/status-document.ts";
 import type { AuditEntry } from "./audit-log.ts";
 
 /** The kinds that a drawn state may hold, by resource. */

@@ -1,5 +1,5 @@
+import type { ObjectStatus } from "../../src/core/documents/status-document.ts";
 import { textAt } from "../../src/core/object/json.ts";
-import type { ObjectStatus } from "../../src/core/report/status-document.ts";
 import type { Target } from "./kube-client.ts";
 import { idIn, manifestFiles, settings, targetIn } from "./kube-manifests.ts";
 import { label } from "./person-words.ts";

@@ -1,11 +1,11 @@
-import type { Json } from "../../src/core/object/json.ts";
-import { redactAgain } from "../../src/core/report/redact-value.ts";
+import { redactAgain } from "../../src/core/documents/redaction.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
   StackStatus,
-} from "../../src/core/report/status-document.ts";
+} from "../../src/core/documents/status-document.ts";
+import type { Json } from "../../src/core/object/json.ts";
 
 /** The time that ages in tests are relative to. */
 export const NOW_MS = Date.parse("2026-03-01T12:00:00Z");

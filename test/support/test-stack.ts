@@ -10,7 +10,7 @@ import { runStack } from "../../src/agent/reconcile/loop.ts";
 import { runPass } from "../../src/agent/reconcile/pass.ts";
 import { closeStack, type Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { refreshTip } from "../../src/agent/source/tracker.ts";
-import type { ObjectStatus, StackStatus } from "../../src/core/report/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../src/ports/lease-port.ts";

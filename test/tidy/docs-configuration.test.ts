@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { parseConfig } from "../../src/core/config/parse-config.ts";
-import { writtenConfig } from "../../src/core/config/written-config.ts";
+import { parseConfig } from "../../src/core/config/parsing/parser.ts";
+import { writtenConfig } from "../../src/core/config/parsing/schema.ts";
 import { formatJson } from "../support/format-json.ts";
 import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
 

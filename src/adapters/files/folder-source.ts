@@ -1,10 +1,12 @@
-import { readFile, readlink, stat } from "node:fs/promises";
-import { join } from "node:path";
-import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
-import { SourceError } from "../../core/source-error.ts";
-import type { Relation, SourcePort } from "../../ports/source-port.ts";
-import { checkFileSize, editableText } from "./file-content.ts";
-import { FolderTree, readingFile } from "./folder-tree.ts";
+import { existsSync } from "node:fs";
+import { readFile, readlink, realpath, stat } from "node:fs/promises";
+import { dirname, join, relative, sep } from "node:path";
+import { SourceError } from "../../core/base/errors.ts";
+import type { Parsed } from "../../core/base/problem.ts";
+import { plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import type { LocalPath, Relation, SourcePort } from "../../ports/source-port.ts";
+import { checkFileSize, editableText, FolderTree, readingFile } from "./folder-tree.ts";
+import { findFolder } from "./paths.ts";
 
 /** A working tree as it is now, in place of a commit: for `validate` and `plan` before anything is committed. */
 export class FolderSource implements SourcePort {
@@ -61,4 +63,51 @@ export class FolderSource implements SourcePort {
   async close(): Promise<void> {
     return Promise.resolve();
   }
+}
+
+/** A folder or file named on the command line, in place of a repository. */
+export async function openFolder(written: string): Promise<Parsed<LocalPath>> {
+  const isFile = existsSync(written) && (await stat(written)).isFile();
+  const found = await findFolder(isFile ? dirname(written) : written);
+  if (!found.ok) return found;
+  const named = await realpath(written);
+  const folder = isFile ? dirname(named) : named;
+  const root = findWorkTree(folder) ?? folder;
+  const path = plainFolder(relative(root, named).replaceAll(sep, "/"));
+  function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
+    return isFile || stackPath === undefined || plainFolder(stackPath) === path
+      ? { source: new FolderSource(root, path), path }
+      : { source: new FolderSource(named, stackPath), path: stackPath };
+  }
+  return { ok: true, value: { isFile, open } };
+}
+
+/** Symlinks and kustomize bases may point anywhere in the enclosing repository. */
+function findWorkTree(folder: string): string | undefined {
+  if (existsSync(join(folder, ".git"))) return folder;
+  return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
+}
+
+/** Git's object ids; those of a folder's files are longer. */
+const GIT_ID_LENGTH = 40;
+
+/** A folder of the working tree in place of the branch's tip; what earlier commits said is still the source's to tell. */
+export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePort {
+  function sideOf(id: string): SourcePort {
+    return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
+  }
+  return {
+    findTip: async () => folder.findTip(),
+    readTree: async (id) => sideOf(id).readTree(id),
+    readRepositoryTree: async (id) => sideOf(id).readRepositoryTree(id),
+    readBytes: async (blob) => sideOf(blob).readBytes(blob),
+    readText: async (blob) => sideOf(blob).readText(blob),
+    readCommit: async (id) => sideOf(id).readCommit(id),
+    relate: async (id, other) =>
+      sideOf(id) === source && sideOf(other) === source ? source.relate(id, other) : "unknown",
+    watch: () => () => undefined,
+    async close() {
+      await Promise.all([source.close(), folder.close()]);
+    },
+  };
 }

@@ -3,11 +3,9 @@ import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join, posix } from "node:path";
 import pLimit from "p-limit";
-import { findIgnored } from "../../core/manifest/find-ignored.ts";
-import { isWithin, plainFolder } from "../../core/manifest/folder-path.ts";
-import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
-import { SourceError } from "../../core/source-error.ts";
-import { FILE_BYTES_MAX } from "./file-content.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import { findIgnored } from "../../core/manifest/files/selection.ts";
+import { isWithin, plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
 
 const READS_MAX = 16;
 const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
@@ -103,4 +101,28 @@ async function contentOf(file: string, stats: Stats): Promise<Uint8Array | strin
 
 function hashOf(content: Uint8Array | string): string {
   return createHash("sha256").update(content).digest("hex");
+}
+
+const MIB = 1024 * 1024;
+const FILE_BYTES_MAX: number = 128 * MIB;
+const EDITABLE_BYTES_MAX = 4 * MIB;
+
+/** @throws {SourceError} `too-large` over the limit. */
+export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_MAX): void {
+  if (sizeBytes <= bytesMax) return;
+  throw new SourceError("too-large", `the file is larger than ${bytesMax / MIB} MiB`);
+}
+
+/**
+ * Text that encodes back to the same bytes, byte order mark included.
+ *
+ * @throws {SourceError} `too-large` over 4 MiB, `unsupported` for bytes that are not UTF-8.
+ */
+export function editableText(bytes: Uint8Array): string {
+  checkFileSize(bytes.length, EDITABLE_BYTES_MAX);
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch (error) {
+    throw new SourceError("unsupported", "the file is not UTF-8 text", error);
+  }
 }

@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
-import { SourceError, type SourceErrorCode } from "../../core/source-error.ts";
+import { SourceError, type SourceErrorCode } from "../../core/base/errors.ts";
 
 const BYTES_MAX = 4 * 1024 * 1024;
 

@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SourceError } from "../../core/source-error.ts";
+import { SourceError } from "../../core/base/errors.ts";
 
 /** A folder of this process alone. */
 interface TemporaryFolder {

@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
-import { decodeText } from "../../core/manifest/text-encoding.ts";
-import { SourceError } from "../../core/source-error.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 
 const TOKEN_BYTES_MAX = 64 * 1024;
 

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { type Json, type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import { groupOf, type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";

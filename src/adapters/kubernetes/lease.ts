@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/object/json.ts";
 import { resourceVersionOf } from "../../core/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";

@@ -1,4 +1,4 @@
-import { visibleText } from "../../core/report/visible-text.ts";
+import { visibleText } from "../../core/base/text.ts";
 import type { LogFields } from "../../ports/log-port.ts";
 
 /** A log line for a terminal: `12:03:04 warn  The remote is down. stack=shop`. Nothing in it moves the cursor. */

@@ -1,4 +1,4 @@
-import { maskCredentials } from "../../core/report/mask-credentials.ts";
+import { maskCredentials } from "../../core/base/masking.ts";
 
 const MASK = "(secret)";
 

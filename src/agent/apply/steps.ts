@@ -1,6 +1,6 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../core/cluster-error.ts";
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../core/object/json.ts";
 import { apiVersionOf, groupOf, kindKey } from "../../core/object/object-id.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";

@@ -1,6 +1,6 @@
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf, labelOf } from "../../core/object/live-object.ts";
 import {

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectId } from "../../core/object/object-id.ts";
 import type { ContentKeys } from "../../core/restart/content-keys.ts";

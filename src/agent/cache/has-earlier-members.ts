@@ -1,5 +1,5 @@
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import { labelOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Following } from "../../ports/cluster-port.ts";

@@ -1,6 +1,6 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { ANY_KIND } from "../../core/inventory/apply-set.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import { objectAt, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import {

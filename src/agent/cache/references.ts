@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../core/object/object-id.ts";

@@ -1,5 +1,5 @@
+import { groupBy } from "../../core/base/group-by.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
-import { groupBy } from "../../core/graph/group-by.ts";
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import {

@@ -1,7 +1,10 @@
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
-import { keepLiveValues } from "../../core/inputs/generated-fields.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { Blame } from "../../core/documents/blame.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import { keepLiveValues } from "../../core/inputs/generated/generated-fields.ts";
 import { appliedDigestOf } from "../../core/inputs/render-digest.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { type JsonObject, valueAt } from "../../core/object/json.ts";
 import { annotationOf } from "../../core/object/live-object.ts";
@@ -13,10 +16,7 @@ import {
 } from "../../core/object/object-id.ts";
 import { buildIntent } from "../../core/plan/desired/intent.ts";
 import { findReleaseGrounds } from "../../core/plan/desired/released-paths.ts";
-import type { Problem } from "../../core/problem.ts";
 import { findReleased } from "../../core/released/find-released.ts";
-import type { Blame } from "../../core/report/blame.ts";
-import type { RefusalStatus } from "../../core/report/status-document.ts";
 import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Stack } from "../reconcile/reconciler.ts";

@@ -1,8 +1,8 @@
+import type { Problem } from "../../core/base/problem.ts";
+import type { StackConsumers } from "../../core/documents/consumers.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
-import type { Problem } from "../../core/problem.ts";
-import type { StackConsumers } from "../../core/report/consumers.ts";
-import type { RefusalStatus } from "../../core/report/status-document.ts";
 import { describeConsumers } from "../../core/restart/consumers.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { refreshTip, takeRevision } from "../source/tracker.ts";

@@ -1,9 +1,9 @@
-import { ClusterError } from "../../core/cluster-error.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { StackDisown } from "../../core/documents/disown-document.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, listAt } from "../../core/object/json.ts";
 import { uidOf } from "../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
-import type { StackDisown } from "../../core/report/disown-document.ts";
 import {
   findWaveOwners,
   planDisown,

@@ -1,10 +1,10 @@
-import { isSaidByGit } from "../../core/adopt/is-said-by-git.ts";
+import { isSaidByGit } from "../../core/adopt/eligibility.ts";
+import type { StackDifferences } from "../../core/documents/difference.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
+import { describeDifferences } from "../../core/messages/differences.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import type { StackDifferences } from "../../core/report/difference.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
-import { describeDifferences } from "../../core/wording/describe-differences.ts";
 import { runPass } from "../reconcile/pass.ts";
 import { readStoredStatus, type Stack } from "../reconcile/reconciler.ts";
 import { refreshTip } from "../source/tracker.ts";

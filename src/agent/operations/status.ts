@@ -1,5 +1,5 @@
-import { assessWatch } from "../../core/inventory/assess-watch.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { assessWatch } from "../../core/inventory/agent-liveness.ts";
 import { leaseName } from "../reconcile/loop.ts";
 import { readStoredStatus, type Stack } from "../reconcile/reconciler.ts";
 

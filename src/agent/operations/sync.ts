@@ -1,5 +1,5 @@
-import { ClusterError } from "../../core/cluster-error.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";

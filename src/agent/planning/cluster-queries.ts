@@ -1,5 +1,5 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import {
   type ObjectKey,

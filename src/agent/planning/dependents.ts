@@ -1,6 +1,6 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../core/cluster-error.ts";
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
 import { APPLY_SET_KEYS } from "../../core/inventory/apply-set.ts";
 import { readParent } from "../../core/inventory/stack-parent.ts";

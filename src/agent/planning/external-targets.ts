@@ -1,5 +1,5 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { resourceVersionOf } from "../../core/object/live-object.ts";
 import type { Plan, Question } from "../../core/plan/model/plan.ts";
 import {

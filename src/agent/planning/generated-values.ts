@@ -1,16 +1,16 @@
+import type { Problem } from "../../core/base/problem.ts";
+import { pathText } from "../../core/base/text.ts";
 import {
   findLiveField,
   findReplacements,
   type GeneratedField,
   type GeneratedObject,
   keepLiveValues,
-} from "../../core/inputs/generated-fields.ts";
+} from "../../core/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import { pathText } from "../../core/manifest/path-text.ts";
 import { isJsonEqual, type JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type { Look } from "../../core/plan/model/look.ts";
-import type { Problem } from "../../core/problem.ts";
 
 /**
  * Puts live values into the fields that a chart generates. This happens for each plan rather than for each render, so a write

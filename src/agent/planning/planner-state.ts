@@ -1,5 +1,5 @@
 import type { LRUCache } from "lru-cache";
-import { groupBy } from "../../core/graph/group-by.ts";
+import { groupBy } from "../../core/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import {
   type Desired,

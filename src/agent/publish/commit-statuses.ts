@@ -1,5 +1,5 @@
-import { ForgeError } from "../../core/forge-error.ts";
-import { type CommitState, describeCommits } from "../../core/wording/describe-commits.ts";
+import { ForgeError } from "../../core/base/errors.ts";
+import { type CommitState, describeCommits } from "../../core/messages/commit-status.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import { holdsStack } from "../leader/elector.ts";
 import type { Stack } from "../reconcile/reconciler.ts";

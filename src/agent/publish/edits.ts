@@ -1,14 +1,18 @@
 import type { Adoption } from "../../core/adopt/adoption.ts";
-import { groupBy } from "../../core/graph/group-by.ts";
-import type { TreeEntry } from "../../core/manifest/tree-entry.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import { groupBy } from "../../core/base/group-by.ts";
+import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import { dropOffers } from "../../core/offer/answer-offers.ts";
-import { identityOf } from "../../core/offer/identity-of.ts";
-import type { Offer, OfferBook, OfferedDrift } from "../../core/offer/offer.ts";
-import { findOfferRoom, takeOfferRoom } from "../../core/offer/offer-text.ts";
-import { type NewestAdoption, planNewest } from "../../core/offer/plan-newest.ts";
+import {
+  identityOf,
+  type Offer,
+  type OfferBook,
+  type OfferedDrift,
+} from "../../core/offer/offer.ts";
+import { type NewestAdoption, planNewest } from "../../core/offer/pull-request.ts";
+import { findOfferRoom, takeOfferRoom } from "../../core/offer/storage.ts";
+import { dropOffers } from "../../core/offer/tracking.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import { SourceError } from "../../core/source-error.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 
 /** What there is to offer at a commit. */

@@ -1,22 +1,19 @@
-import { ClusterError } from "../../core/cluster-error.ts";
-import { groupBy } from "../../core/graph/group-by.ts";
-import { uidOf } from "../../core/object/live-object.ts";
-import { objectKey } from "../../core/object/object-id.ts";
-import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import { groupBy } from "../../core/base/group-by.ts";
 import type {
   DriftStatus,
   FightStatus,
   ObjectStatus,
   RestartStatus,
   StackStatus,
-} from "../../core/report/status-document.ts";
-import { explainCause } from "../../core/wording/explain-cause.ts";
-import { explainEdit } from "../../core/wording/explain-edit.ts";
-import { explainFight } from "../../core/wording/explain-fight.ts";
-import { explainHeld } from "../../core/wording/explain-held.ts";
-import { explainRestart } from "../../core/wording/explain-restart.ts";
-import { explainSkip } from "../../core/wording/explain-skip.ts";
-import { type Naming, nameObjects } from "../../core/wording/name-objects.ts";
+} from "../../core/documents/status-document.ts";
+import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
+import { explainEdit, explainFight } from "../../core/messages/drift.ts";
+import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
+import { uidOf } from "../../core/object/live-object.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 

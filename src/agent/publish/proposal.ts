@@ -1,11 +1,10 @@
-import { answerOffers, enterPullRequest, nameOpened } from "../../core/offer/answer-offers.ts";
-import { identityOf } from "../../core/offer/identity-of.ts";
-import { type Offer, type OfferedDrift, OPENING } from "../../core/offer/offer.ts";
-import { renderOffers } from "../../core/offer/offer-text.ts";
-import { type RenderedOffer, renderOffer } from "../../core/offer/render-offer.ts";
-import { reportPaths } from "../../core/report/report-paths.ts";
-import type { PullRequestStatus } from "../../core/report/status-document.ts";
-import { SourceError } from "../../core/source-error.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import type { PullRequestStatus } from "../../core/documents/status-document.ts";
+import { identityOf, type Offer, type OfferedDrift, OPENING } from "../../core/offer/offer.ts";
+import { type RenderedOffer, renderOffer } from "../../core/offer/pull-request.ts";
+import { renderOffers } from "../../core/offer/storage.ts";
+import { answerOffers, enterPullRequest, nameOpened } from "../../core/offer/tracking.ts";
+import { reportPaths } from "../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";

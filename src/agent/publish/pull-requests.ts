@@ -1,10 +1,8 @@
-import { AgentError } from "../../core/agent-error.ts";
-import { ForgeError } from "../../core/forge-error.ts";
-import { noteOffers, type OfferLook } from "../../core/offer/note-offers.ts";
+import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
+import type { PullRequestStatus } from "../../core/documents/status-document.ts";
 import { type KeptOffers, NO_NOTES } from "../../core/offer/offer.ts";
-import { readOffers } from "../../core/offer/offer-text.ts";
-import type { PullRequestStatus } from "../../core/report/status-document.ts";
-import { SourceError } from "../../core/source-error.ts";
+import { readOffers } from "../../core/offer/storage.ts";
+import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
 import { holdsStack } from "../leader/elector.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { isTold, type OfferBase } from "./edits.ts";

@@ -1,12 +1,16 @@
+import { SourceError } from "../../core/base/errors.ts";
+import type { DriftReport } from "../../core/documents/drift-report.ts";
+import type { DriftStatus } from "../../core/documents/status-document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
-import type { DriftReport } from "../../core/report/drift-report.ts";
-import { parseReport } from "../../core/report/parse-report.ts";
-import { planReport, type ReportDecision } from "../../core/report/plan-report.ts";
-import { readQueue, renderQueue } from "../../core/report/queue-text.ts";
-import { reportPaths } from "../../core/report/report-paths.ts";
-import { EMPTY_QUEUE, forgetCommitted, type ReportQueue } from "../../core/report/report-queue.ts";
-import type { DriftStatus } from "../../core/report/status-document.ts";
-import { SourceError } from "../../core/source-error.ts";
+import { parseReport } from "../../core/report/json-report.ts";
+import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
+import {
+  EMPTY_QUEUE,
+  forgetCommitted,
+  type ReportQueue,
+  readQueue,
+  renderQueue,
+} from "../../core/report/queue.ts";
 import { holdsStack } from "../leader/elector.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 

@@ -1,7 +1,7 @@
+import { maskCredentials } from "../../core/base/masking.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeGraph } from "../../core/graph/document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
-import { maskCredentials } from "../../core/report/mask-credentials.ts";
 import type {
   PageDocument,
   PageStack,

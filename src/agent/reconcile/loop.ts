@@ -1,7 +1,7 @@
-import { ClusterError } from "../../core/cluster-error.ts";
-import { stackObjectName } from "../../core/inventory/stack-object-name.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
-import { explainWatching } from "../../core/wording/explain-watching.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import { stackObjectName } from "../../core/base/stack-object-name.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { explainWatching } from "../../core/messages/stack-state.ts";
 import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { forgetParent, forgetRevision, holdsStack } from "../leader/elector.ts";

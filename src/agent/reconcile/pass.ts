@@ -1,14 +1,14 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { DeclinedStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { explainUnlistable } from "../../core/messages/errors.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { describeDeclined } from "../../core/offer/describe-declined.ts";
+import { describeDeclined } from "../../core/offer/tracking.ts";
 import { learnOutcomes } from "../../core/plan/memory.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
-import { describeFights } from "../../core/report/describe-fights.ts";
-import type { DeclinedStatus, StackStatus } from "../../core/report/status-document.ts";
+import { describeFights } from "../../core/report/entries/drift.ts";
 import { type PassSummary, type StepResult, summarizePass } from "../../core/status/summary.ts";
 import { findAwaited, findHolders, findLeftFights } from "../../core/status/waits.ts";
-import { explainUnlistable } from "../../core/wording/explain-unlistable.ts";
 import {
   type Acted,
   actOnPlan,

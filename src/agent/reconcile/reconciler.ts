@@ -1,6 +1,8 @@
 import { LRUCache } from "lru-cache";
+import type { Digest } from "../../core/base/digest.ts";
+import type { Problem } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Digest } from "../../core/digest.ts";
+import type { RefusalStatus, StackStatus } from "../../core/documents/status-document.ts";
 import {
   EMPTY_PARENT,
   type SeenParent,
@@ -11,7 +13,7 @@ import type { JobEnd } from "../../core/object/job-end.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
-import type { OfferRules } from "../../core/offer/note-offers.ts";
+import type { OfferRules } from "../../core/offer/tracking.ts";
 import {
   type Desired,
   type DryRunAnswer,
@@ -22,8 +24,6 @@ import {
   type Sibling,
   type StackRules,
 } from "../../core/plan/model/look.ts";
-import type { Problem } from "../../core/problem.ts";
-import type { RefusalStatus, StackStatus } from "../../core/report/status-document.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";

@@ -1,11 +1,11 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { DriftStatus, StackStatus } from "../../core/documents/status-document.ts";
 import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
-import { isMember } from "../../core/inventory/is-member.ts";
+import { isMember } from "../../core/inventory/membership.ts";
 import type { SeenParent, StackParent } from "../../core/inventory/stack-parent.ts";
 import { renderStatusText } from "../../core/inventory/status-text.ts";
-import { renderOffers } from "../../core/offer/offer-text.ts";
+import { renderOffers } from "../../core/offer/storage.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import type { DriftStatus, StackStatus } from "../../core/report/status-document.ts";
 import type { PassSummary } from "../../core/status/summary.ts";
 import { listMembers } from "../cache/member-kinds.ts";
 import { emptyKinds } from "../cache/watches.ts";

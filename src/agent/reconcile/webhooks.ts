@@ -1,4 +1,4 @@
-import { repositoryKey } from "../../core/config/repository-key.ts";
+import { repositoryKey } from "../../core/config/values/git.ts";
 import { askForge } from "../publish/pull-requests.ts";
 import { openPacedBell } from "../runtime/trigger.ts";
 import type { Stack } from "./reconciler.ts";

@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
+import { SourceError } from "../../core/base/errors.ts";
 import { RenderError } from "../../core/render/error.ts";
-import { SourceError } from "../../core/source-error.ts";
 
 const FIRST_DELAY_MS = 5_000;
 const DELAY_MS_MAX = 300_000;

@@ -1,18 +1,17 @@
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
-import { isWithin, plainFolder } from "../../core/manifest/folder-path.ts";
-import type { LeftOut } from "../../core/manifest/manifest.ts";
-import { parseFileInSteps } from "../../core/manifest/parse-file.ts";
+import { SourceError } from "../../core/base/errors.ts";
 import {
   isTextNeeded,
   type SelectedFile,
   type Selection,
   selectFiles,
-} from "../../core/manifest/select-files.ts";
-import { decodeText } from "../../core/manifest/text-encoding.ts";
-import { explainUnreadFile } from "../../core/manifest/unread-input.ts";
-import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
-import { SourceError } from "../../core/source-error.ts";
+} from "../../core/manifest/files/selection.ts";
+import { isWithin, plainFolder } from "../../core/manifest/files/source-tree.ts";
+import { decodeText } from "../../core/manifest/files/text-encoding.ts";
+import { explainUnreadFile } from "../../core/manifest/files/unread-input.ts";
+import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
+import { parseFileInSteps } from "../../core/manifest/parsing/file.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 

@@ -1,9 +1,9 @@
 import pLimit from "p-limit";
-import type { SelectedFile } from "../../core/manifest/select-files.ts";
-import type { Problem } from "../../core/problem.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { SelectedFile } from "../../core/manifest/files/selection.ts";
 import { RenderError } from "../../core/render/error.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import { SourceError } from "../../core/source-error.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";

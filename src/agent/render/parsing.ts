@@ -1,6 +1,6 @@
 import { markRendering } from "../../core/inputs/rendering.ts";
-import type { Variables } from "../../core/inputs/substitution.ts";
-import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
+import type { ParsedFile } from "../../core/manifest/manifest.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { parseFileAsync } from "./files.ts";
 import type { SourceCache } from "./source-cache.ts";

@@ -1,7 +1,6 @@
 import { LRUCache } from "lru-cache";
-import type { Variables } from "../../core/inputs/substitution.ts";
-import type { LeftOut } from "../../core/manifest/manifest.ts";
-import type { ParsedFile } from "../../core/manifest/written-manifest.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
+import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { Backoff } from "./backoff.ts";
 import { RenderCache } from "./cache.ts";

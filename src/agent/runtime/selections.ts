@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";

@@ -1,8 +1,7 @@
+import { SourceError } from "../../core/base/errors.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import { countText, shortCommit } from "../../core/base/text.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import type { Problem } from "../../core/problem.ts";
-import { SourceError } from "../../core/source-error.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SiblingSetup, Stack } from "../reconcile/reconciler.ts";
 import { openSourceCache, type SourceCache } from "../render/source-cache.ts";

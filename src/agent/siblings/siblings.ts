@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type { Desired, Hearing, Look, Sibling } from "../../core/plan/model/look.ts";

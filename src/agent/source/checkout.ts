@@ -1,21 +1,24 @@
+import type { Parsed, Problem } from "../../core/base/problem.ts";
 import type { Association } from "../../core/graph/associations/catalogue.ts";
 import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import { buildGraph } from "../../core/graph/graph.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
 import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
-import type { Variables } from "../../core/inputs/substitution.ts";
-import { assembleManifests } from "../../core/manifest/assemble-manifests.ts";
-import type { LeftOut, Lint, Manifest, ScopeOf } from "../../core/manifest/manifest.ts";
-import { findNamedFileProblems } from "../../core/manifest/unread-input.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
+import { findNamedFileProblems } from "../../core/manifest/files/unread-input.ts";
 import type {
   FileContent,
+  LeftOut,
+  Lint,
+  Manifest,
   ParsedFile,
+  ScopeOf,
   WrittenManifest,
-} from "../../core/manifest/written-manifest.ts";
+} from "../../core/manifest/manifest.ts";
+import { assembleManifests } from "../../core/manifest/parsing/assembly.ts";
 import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import type { Parsed, Problem } from "../../core/problem.ts";
 import type { PodTemplates } from "../../core/references/pod-specs.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { selectSource } from "../render/files.ts";

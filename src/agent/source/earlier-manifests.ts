@@ -1,8 +1,8 @@
+import { SourceError } from "../../core/base/errors.ts";
+import { shortCommit } from "../../core/base/text.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
+import { explainLostCommit } from "../../core/messages/errors.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { SourceError } from "../../core/source-error.ts";
-import { explainLostCommit } from "../../core/wording/explain-lost-commit.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 import { checkOut } from "./checkout.ts";
 import type { InputOptions } from "./inputs.ts";

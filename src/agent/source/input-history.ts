@@ -1,11 +1,11 @@
 import { z } from "zod";
-import { ClusterError } from "../../core/cluster-error.ts";
-import type { Digest } from "../../core/digest.ts";
-import type { Variables } from "../../core/inputs/substitution.ts";
+import type { Digest } from "../../core/base/digest.ts";
+import { takeFitting } from "../../core/base/encoding.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { labelOf } from "../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
-import { takeFitting } from "../../core/object/take-fitting.ts";
 import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/render/settings.ts";

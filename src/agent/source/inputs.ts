@@ -1,11 +1,11 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import type { Digest } from "../../core/base/digest.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { Parsed } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Digest } from "../../core/digest.ts";
 import { isSensitive } from "../../core/inputs/render-digest.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
-import type { Variables } from "../../core/inputs/substitution.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import type { Parsed } from "../../core/problem.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { CheckOutOptions } from "./checkout.ts";

@@ -1,12 +1,11 @@
-import { ClusterError } from "../../core/cluster-error.ts";
-import { confirmsPrune } from "../../core/inventory/confirms-prune.ts";
+import { ClusterError, SourceError } from "../../core/base/errors.ts";
+import { shortCommit } from "../../core/base/text.ts";
+import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ScopeOf } from "../../core/manifest/manifest.ts";
 import { kindKey, objectKey } from "../../core/object/object-id.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { followsBranch } from "../../core/source/ref.ts";
-import { SourceError } from "../../core/source-error.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Stack, StackPorts, StackSetup } from "../reconcile/reconciler.ts";

@@ -1,9 +1,9 @@
+import type { Parsed, Problem } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { VARIABLE_NAME } from "../../core/inputs/expansion.ts";
-import type { Variables } from "../../core/inputs/substitution.ts";
+import { VARIABLE_NAME } from "../../core/inputs/variables/expansion.ts";
+import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import type { Parsed, Problem } from "../../core/problem.ts";
 import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 

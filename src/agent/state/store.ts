@@ -1,4 +1,5 @@
-import { ClusterError } from "../../core/cluster-error.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import { RETRY_KEY } from "../../core/hooks/state.ts";
 import { ANY_KIND, isWithinScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
 import {
@@ -18,7 +19,6 @@ import { type ObjectId, type ObjectRef, parseKind } from "../../core/object/obje
 import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { Look } from "../../core/plan/model/look.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
 import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
 import { hasEarlierMembers } from "../cache/has-earlier-members.ts";
 import { compareVersions, hasCaughtUp } from "../cache/watches.ts";

@@ -1,7 +1,7 @@
 import { CommanderError, type Command as Program } from "commander";
-import { parseDuration } from "../../core/config/parse-duration.ts";
-import { suggestKey } from "../../core/config/suggest-key.ts";
-import type { Parsed, Problem } from "../../core/problem.ts";
+import type { Parsed, Problem } from "../../core/base/problem.ts";
+import { suggestKey } from "../../core/base/spelling.ts";
+import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "./command.ts";
 import { buildProgram, type Heard } from "./program.ts";
 import { commandOf, previewOf, textOf, timeoutOf, type Values } from "./values.ts";

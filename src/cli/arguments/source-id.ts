@@ -1,5 +1,5 @@
+import type { Parsed } from "../../core/base/problem.ts";
 import { type ObjectId, parseObjectId } from "../../core/object/object-id.ts";
-import type { Parsed } from "../../core/problem.ts";
 
 /** The id of a Secret or ConfigMap as typed. */
 export function parseSourceId(typed: string): Parsed<ObjectId> {

@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { parseDuration } from "../../core/config/parse-duration.ts";
+import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command, CommandOptions, PreviewOf } from "./command.ts";
 
 /** What Commander made of the options, by their long names. */

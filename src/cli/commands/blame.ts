@@ -1,16 +1,15 @@
 import { type BlameAnswer, blameObject } from "../../agent/operations/blame.ts";
-import { parseObjectId } from "../../core/object/object-id.ts";
-import type { Problem } from "../../core/problem.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import { countText, shortCommit } from "../../core/base/text.ts";
 import type {
   Blame,
   FieldBlame,
   OwnerBlame,
   SubresourceBlame,
   UnownedBlame,
-} from "../../core/report/blame.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
-import { valueText } from "../../core/wording/value-text.ts";
+} from "../../core/documents/blame.ts";
+import { valueText } from "../../core/messages/drift.ts";
+import { parseObjectId } from "../../core/object/object-id.ts";
 import type { Command } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";

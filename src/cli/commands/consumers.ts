@@ -1,6 +1,10 @@
 import { type ConsumersAnswer, findConsumers } from "../../agent/operations/consumers.ts";
-import type { Consumer, ConsumersDocument, StackConsumers } from "../../core/report/consumers.ts";
-import { countText } from "../../core/wording/count-text.ts";
+import { countText } from "../../core/base/text.ts";
+import type {
+  Consumer,
+  ConsumersDocument,
+  StackConsumers,
+} from "../../core/documents/consumers.ts";
 import type { Command } from "../arguments/command.ts";
 import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";

@@ -1,5 +1,5 @@
 import { disownSource } from "../../agent/operations/disown.ts";
-import type { DisownDocument, StackDisown } from "../../core/report/disown-document.ts";
+import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
 import type { Command } from "../arguments/command.ts";
 import { parseSourceId } from "../arguments/source-id.ts";

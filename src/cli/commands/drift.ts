@@ -1,15 +1,13 @@
 import { findDifferences } from "../../agent/operations/preview.ts";
+import { countText, shortCommit } from "../../core/base/text.ts";
 import type {
   Difference,
   DifferencesDocument,
   StackDifferences,
-} from "../../core/report/difference.ts";
-import { findDriftTime } from "../../core/report/drift-time.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { describeProblem } from "../../core/wording/describe-problem.ts";
-import { describeRefusal } from "../../core/wording/describe-refusal.ts";
-import { isTipRefused } from "../../core/wording/is-tip-refused.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
+} from "../../core/documents/difference.ts";
+import { findDriftTime } from "../../core/documents/drift-entries.ts";
+import { isTipRefused } from "../../core/documents/status-predicates.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";

@@ -1,6 +1,6 @@
+import type { Mode } from "../../core/base/mode.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import type { Mode } from "../../core/mode.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 

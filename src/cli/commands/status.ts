@@ -1,6 +1,6 @@
 import type { Stack } from "../../agent/reconcile/reconciler.ts";
 import { refreshTip } from "../../agent/source/tracker.ts";
-import type { StackStatus } from "../../core/report/status-document.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isRemoteUrl } from "../../core/source/address.ts";
 
 /**

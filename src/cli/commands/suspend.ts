@@ -1,5 +1,5 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
-import { parseDuration } from "../../core/config/parse-duration.ts";
+import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";

@@ -1,10 +1,10 @@
 import type { CheckedOut } from "../../agent/source/checkout.ts";
-import type { Problem } from "../../core/problem.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import { countText } from "../../core/base/text.ts";
+import type { LeftOutStatus } from "../../core/documents/status-document.ts";
+import { explainLeftOut } from "../../core/messages/errors.ts";
 import { findScaledInGit } from "../../core/released/find-scaled-in-git.ts";
-import { describeLeftOut } from "../../core/report/describe-left-out.ts";
-import type { LeftOutStatus } from "../../core/report/status-document.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { explainLeftOut } from "../../core/wording/explain-left-out.ts";
+import { describeLeftOut } from "../../core/report/entries/left-out.ts";
 import type { Command } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";

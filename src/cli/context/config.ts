@@ -1,8 +1,7 @@
+import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { parseConfig } from "../../core/config/parse-config.ts";
-import { refuseConfigFile } from "../../core/config/refuse-config-file.ts";
-import type { Parsed } from "../../core/problem.ts";
-import { explainMissing } from "../../core/wording/explain-unreadable.ts";
+import { parseConfig, refuseConfigFile } from "../../core/config/parsing/parser.ts";
+import { explainMissing } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { Outside } from "./outside.ts";
 

@@ -1,7 +1,7 @@
 import type { LiveView } from "../../agent/reconcile/live-view.ts";
 import type { Stack } from "../../agent/reconcile/reconciler.ts";
+import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import type { Parsed } from "../../core/problem.ts";
 import type { DemoStage } from "../../ports/demo-stage.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";

@@ -1,7 +1,6 @@
-import type { Problem } from "../../core/problem.ts";
-import type { RefusalStatus } from "../../core/report/status-document.ts";
-import { describeProblem } from "../../core/wording/describe-problem.ts";
-import { describeRefusal } from "../../core/wording/describe-refusal.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { Outside } from "../context/outside.ts";
 import { paintLines } from "../terminal/paint.ts";

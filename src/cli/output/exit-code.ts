@@ -1,5 +1,5 @@
-import type { StackStatus, StatusDocument } from "../../core/report/status-document.ts";
-import { isTipRefused } from "../../core/wording/is-tip-refused.ts";
+import type { StackStatus, StatusDocument } from "../../core/documents/status-document.ts";
+import { isTipRefused } from "../../core/documents/status-predicates.ts";
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {

@@ -1,5 +1,5 @@
-import type { StackStatus } from "../../core/report/status-document.ts";
-import { explainWatching } from "../../core/wording/explain-watching.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { explainWatching } from "../../core/messages/stack-state.ts";
 import type { Screen } from "../context/outside.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";

@@ -1,10 +1,8 @@
-import type { ObjectStatus, StackStatus } from "../../core/report/status-document.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { explainWatching } from "../../core/wording/explain-watching.ts";
-import { groupByTier } from "../../core/wording/group-by-tier.ts";
-import { isOff } from "../../core/wording/is-off.ts";
-import { isSettled } from "../../core/wording/is-settled.ts";
-import { type Naming, nameObjects } from "../../core/wording/name-objects.ts";
+import { countText } from "../../core/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
+import { groupByTier, type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { explainWatching } from "../../core/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
 import { findingLine, listFaults } from "../status/faults.ts";
 import { summarizeStack, tellOnce } from "../status/summary.ts";

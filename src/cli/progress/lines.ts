@@ -1,17 +1,19 @@
+import { shortCommit } from "../../core/base/text.ts";
 import type {
   DriftStatus,
   ObjectStatus,
   OrphanStatus,
   Phase,
   StackStatus,
-} from "../../core/report/status-document.ts";
-import { describeVersion } from "../../core/wording/describe-version.ts";
-import { explainSkip } from "../../core/wording/explain-skip.ts";
-import { groupByTier } from "../../core/wording/group-by-tier.ts";
-import { isOff } from "../../core/wording/is-off.ts";
-import { isSettled } from "../../core/wording/is-settled.ts";
-import { type Naming, nameObjects } from "../../core/wording/name-objects.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
+} from "../../core/documents/status-document.ts";
+import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
+import {
+  describeVersion,
+  groupByTier,
+  type Naming,
+  nameObjects,
+} from "../../core/messages/objects.ts";
+import { explainSkip } from "../../core/messages/outcomes.ts";
 import {
   describeBlocker,
   describeChange,

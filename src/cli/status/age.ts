@@ -1,4 +1,4 @@
-import { durationText } from "../../core/wording/duration-text.ts";
+import { durationText } from "../../core/base/text.ts";
 
 /**
  * How long ago something was, as people say it: `45s`, `3m`, `2h5m`, `3d`.

@@ -1,15 +1,13 @@
-import { findDriftTime } from "../../core/report/drift-time.ts";
+import { findDriftTime } from "../../core/documents/drift-entries.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
-} from "../../core/report/status-document.ts";
-import { explainCause } from "../../core/wording/explain-cause.ts";
-import { explainAction, explainChange } from "../../core/wording/explain-change.ts";
-import { explainHeld } from "../../core/wording/explain-held.ts";
-import { explainMode } from "../../core/wording/explain-mode.ts";
-import { explainReleases } from "../../core/wording/explain-releases.ts";
-import type { Naming } from "../../core/wording/name-objects.ts";
+} from "../../core/documents/status-document.ts";
+import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
+import { explainAction, explainChange, explainReleases } from "../../core/messages/drift.ts";
+import type { Naming } from "../../core/messages/objects.ts";
+import { explainMode } from "../../core/messages/stack-state.ts";
 import { ageText } from "./age.ts";
 
 /**

@@ -1,7 +1,6 @@
-import type { StackStatus } from "../../core/report/status-document.ts";
-import { describeProblem } from "../../core/wording/describe-problem.ts";
-import { describeRefusal } from "../../core/wording/describe-refusal.ts";
-import { type Naming, nameObjects } from "../../core/wording/name-objects.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 
 /** What is wrong with the stack and what was refused, one line each. */

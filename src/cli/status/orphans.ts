@@ -1,5 +1,5 @@
-import type { OrphanStatus } from "../../core/report/status-document.ts";
-import { explainOrphan } from "../../core/wording/explain-orphan.ts";
+import type { OrphanStatus } from "../../core/documents/status-document.ts";
+import { explainOrphan } from "../../core/messages/outcomes.ts";
 
 /** What becomes of some orphans, and which those are. */
 export type OrphanGroup = readonly [text: string, ids: readonly [string, ...string[]]];

@@ -1,16 +1,12 @@
+import { countText, shortCommit } from "../../core/base/text.ts";
 import type {
   ObjectStatus,
   StackStatus,
   StatusDocument,
-} from "../../core/report/status-document.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { describeVersion } from "../../core/wording/describe-version.ts";
-import { explainLeftOut } from "../../core/wording/explain-left-out.ts";
-import { groupByTier } from "../../core/wording/group-by-tier.ts";
-import { isOff } from "../../core/wording/is-off.ts";
-import { isTipRefused } from "../../core/wording/is-tip-refused.ts";
-import { nameObjects } from "../../core/wording/name-objects.ts";
-import { shortCommit } from "../../core/wording/short-commit.ts";
+} from "../../core/documents/status-document.ts";
+import { isOff, isTipRefused } from "../../core/documents/status-predicates.ts";
+import { explainLeftOut } from "../../core/messages/errors.ts";
+import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { paintLines } from "../terminal/paint.ts";
 import type { View } from "../terminal/view.ts";

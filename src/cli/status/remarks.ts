@@ -1,15 +1,14 @@
+import { countText, durationText } from "../../core/base/text.ts";
 import type {
   DeclinedStatus,
   FightStatus,
   RestartStatus,
   StackStatus,
-} from "../../core/report/status-document.ts";
-import { countText } from "../../core/wording/count-text.ts";
-import { durationText } from "../../core/wording/duration-text.ts";
-import { explainFight } from "../../core/wording/explain-fight.ts";
-import { explainDeclined, explainPullRequest } from "../../core/wording/explain-pull-request.ts";
-import { explainRestart } from "../../core/wording/explain-restart.ts";
-import { type Naming, nameObjects } from "../../core/wording/name-objects.ts";
+} from "../../core/documents/status-document.ts";
+import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
+import { explainFight } from "../../core/messages/drift.ts";
+import { type Naming, nameObjects } from "../../core/messages/objects.ts";
+import { explainRestart } from "../../core/messages/outcomes.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { ageText } from "./age.ts";
 import { describeChange } from "./descriptions.ts";

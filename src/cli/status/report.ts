@@ -1,4 +1,4 @@
-import type { StackStatus, StatusDocument } from "../../core/report/status-document.ts";
+import type { StackStatus, StatusDocument } from "../../core/documents/status-document.ts";
 import type { Line } from "../terminal/line.ts";
 import { paintLines } from "../terminal/paint.ts";
 import type { View } from "../terminal/view.ts";

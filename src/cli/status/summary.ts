@@ -1,5 +1,5 @@
-import type { ObjectStatus, StackStatus } from "../../core/report/status-document.ts";
-import { describeState } from "../../core/wording/describe-state.ts";
+import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { describeState } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 
 /** The state of a stack in one sentence: the worst first. */

@@ -1,9 +1,11 @@
-import type { ObjectStatus, Phase, StackStatus } from "../../core/report/status-document.ts";
-import { describeVersion } from "../../core/wording/describe-version.ts";
-import { groupByTier } from "../../core/wording/group-by-tier.ts";
-import { isSettled } from "../../core/wording/is-settled.ts";
-import { nameObjects } from "../../core/wording/name-objects.ts";
-import { PHASE_NAMES } from "../../core/wording/phase-names.ts";
+import type { ObjectStatus, Phase, StackStatus } from "../../core/documents/status-document.ts";
+import { isSettled } from "../../core/documents/status-predicates.ts";
+import {
+  describeVersion,
+  groupByTier,
+  nameObjects,
+  PHASE_NAMES,
+} from "../../core/messages/objects.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { printable } from "../terminal/printable.ts";
 import { textWidth } from "../terminal/text-width.ts";

@@ -1,4 +1,4 @@
-import { visibleText } from "../../core/report/visible-text.ts";
+import { visibleText } from "../../core/base/text.ts";
 
 /**
  * Text that can neither move a cursor, colour a terminal, turn the reading direction nor hide something, on one line:

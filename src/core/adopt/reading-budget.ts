@@ -1,6 +1,6 @@
-import { parseFile } from "../manifest/parse-file.ts";
-import type { WrittenManifest } from "../manifest/written-manifest.ts";
-import { type OpenText, openText } from "./open-text.ts";
+import type { WrittenManifest } from "../manifest/manifest.ts";
+import { parseFile } from "../manifest/parsing/file.ts";
+import { type OpenText, openText } from "./text/document.ts";
 
 /** What is left to be read for one file, in characters: reading back is what takes the time of an edit. */
 export interface ReadingBudget {

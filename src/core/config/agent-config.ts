@@ -1,11 +1,11 @@
+import type { Mode } from "../base/mode.ts";
 import type { FightRules } from "../drift/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
-import type { Mode } from "../mode.ts";
 import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
-import type { SubstituteConfig } from "./substitute-config.ts";
+import type { SubstituteConfig } from "./parsing/substitute.ts";
 
 /** The normalised configuration. Times are milliseconds; paths are as written, relative to the file. */
 export interface AgentConfig {

@@ -1,3 +1,4 @@
+import { compareText } from "../base/text.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -6,7 +7,6 @@ import {
   type JsonObject,
   valueAt,
 } from "../object/json.ts";
-import { compareText } from "../ownership/compare-text.ts";
 import type { FieldPath, PathElement } from "../ownership/field-path.ts";
 import { elementText } from "../ownership/path-element.ts";
 import { defaultOfKey } from "../ownership/resolve-path.ts";

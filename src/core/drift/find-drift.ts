@@ -1,4 +1,4 @@
-import { compareText } from "../ownership/compare-text.ts";
+import { compareText } from "../base/text.ts";
 import type { Drift } from "./drift.ts";
 import { type DriftInput, type FoundDrift, openScene } from "./drift-scene.ts";
 import { findAdded } from "./find-added.ts";

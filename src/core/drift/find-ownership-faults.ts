@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Json } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
 import type { FieldPath } from "../ownership/field-path.ts";

@@ -1,5 +1,5 @@
 import { isJsonObject, type JsonObject, textAt } from "../object/json.ts";
-import { parseJsonText } from "../ownership/parse-json-text.ts";
+import { parseJsonText } from "../object/json-text.ts";
 import { setsPath } from "../ownership/resolve-path.ts";
 import type { FoundDrift } from "./drift-scene.ts";
 

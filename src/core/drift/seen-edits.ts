@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import {
   canonicalText,
   isJsonEqual,

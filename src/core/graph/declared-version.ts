@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { type FieldPath, fieldAt, memberPath } from "../expression/field-path.ts";
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
 import { isElasticKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";

@@ -1,7 +1,7 @@
-import type { Mode } from "../mode.ts";
+import { groupBy } from "../base/group-by.ts";
+import type { Mode } from "../base/mode.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 import { describeGraph, type GraphDocument } from "./document.ts";
-import { groupBy } from "./group-by.ts";
 import type { Graph } from "./model/edge.ts";
 
 type Link = GraphDocument["edges"][number];

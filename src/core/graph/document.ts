@@ -1,4 +1,4 @@
-import type { Mode } from "../mode.ts";
+import type { Mode } from "../base/mode.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { type Graph, gateText } from "./model/edge.ts";
 import { asksForVersion } from "./unversioned.ts";

@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Lint } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";

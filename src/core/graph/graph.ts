@@ -1,10 +1,10 @@
+import { groupBy } from "../base/group-by.ts";
+import type { Problem } from "../base/problem.ts";
 import { findHookEdges, orderHooks } from "../hooks/order.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import type { Problem } from "../problem.ts";
 import { findWordFaults } from "./annotations/control-values.ts";
 import { resolveCatalogue } from "./associations/catalogue.ts";
 import { findEdges } from "./edges.ts";
-import { groupBy } from "./group-by.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
 import type { ObjectProblem } from "./model/graph-object.ts";

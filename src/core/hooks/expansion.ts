@@ -1,8 +1,8 @@
+import type { Problem } from "../base/problem.ts";
+import { quoted } from "../base/text.ts";
 import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
-import { quoted } from "../manifest/quoted.ts";
 import { objectAt, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import type { Problem } from "../problem.ts";
 import { describeExclusion, eventsOf, type Hook, isSkipHook, readHooks } from "./annotations.ts";
 
 /** Each hook takes one line of the state ConfigMap. */

@@ -1,9 +1,9 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
-import type { Digest } from "../digest.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
+import type { Digest } from "../base/digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
-import { setField, withoutGeneratedValues } from "./generated-fields.ts";
+import { setField, withoutGeneratedValues } from "./generated/generated-fields.ts";
 
 /** Marks the digest of an object that holds secret values, so that they stay masked after Git drops them. */
 const SECRET_PREFIX = "secret-";

@@ -1,14 +1,17 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
+import type { Problem } from "../base/problem.ts";
+import { pathText } from "../base/text.ts";
 import { TASK_KINDS } from "../hooks/annotations.ts";
-import type { Lint, Manifest } from "../manifest/manifest.ts";
-import { pathText } from "../manifest/path-text.ts";
-import type { ParsedFile, WrittenManifest } from "../manifest/written-manifest.ts";
+import type { Lint, Manifest, ParsedFile, WrittenManifest } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
-import type { Problem } from "../problem.ts";
 import type { RenderedFile } from "../render/rendered-file.ts";
-import { findGeneratedFields, type GeneratedField, setField } from "./generated-fields.ts";
+import {
+  findGeneratedFields,
+  type GeneratedField,
+  setField,
+} from "./generated/generated-fields.ts";
 import { SecretValues } from "./secret-values.ts";
 
 /** Notes on each manifest of a file which fields are generated, and whether it holds secret values. */

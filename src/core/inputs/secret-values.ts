@@ -1,6 +1,5 @@
-import { base64Of } from "../manifest/base64-of.ts";
+import { base64Of, decodeBytes } from "../base/encoding.ts";
 import { isJsonList, isJsonObject, type Json } from "../object/json.ts";
-import { decodeBytes } from "./base64.ts";
 
 /** Any run of this many characters of a secret counts: templates split values, and servers truncate what they quote. */
 const FRAGMENT_LENGTH = 12;

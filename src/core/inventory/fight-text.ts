@@ -1,8 +1,8 @@
 import { z } from "zod";
+import { takeFitting } from "../base/encoding.ts";
+import { compareText } from "../base/text.ts";
 import type { Fight, ObjectFights } from "../drift/fight.ts";
-import { takeFitting } from "../object/take-fitting.ts";
-import { compareText } from "../ownership/compare-text.ts";
-import { parseJsonText } from "../ownership/parse-json-text.ts";
+import { parseJsonText } from "../object/json-text.ts";
 
 /** What the parent keeps of fights; the newest objects and paths come first. */
 const TEXT_BYTES_MAX = 60_000;

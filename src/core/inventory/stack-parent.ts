@@ -1,9 +1,9 @@
+import { stackObjectName } from "../base/stack-object-name.ts";
 import type { JobEnd } from "../object/job-end.ts";
 import { type JsonObject, objectAt, textAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope } from "./apply-set.ts";
-import { stackObjectName } from "./stack-object-name.ts";
 import { readSuspension, renderSuspension, type Suspension } from "./suspension.ts";
 
 /** What the stack's parent object remembers. */
@@ -162,3 +162,24 @@ function readEnds(text: string): ReadonlyMap<string, JobEnd> {
 }
 
 const LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
+
+/** The trailer of a commit message by which a person confirms that much is deleted: `Lockstep-Confirm-Prune: shop`. */
+export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
+
+/**
+ * Whether a commit message confirms, in its last paragraph, what the brake holds up in that stack.
+ *
+ * @see https://git-scm.com/docs/git-interpret-trailers
+ */
+export function confirmsPrune(message: string, stack: string): boolean {
+  const paragraphs = message
+    .replaceAll("\r\n", "\n")
+    .trimEnd()
+    .split(/\n[ \t]*\n/);
+  const trailers = paragraphs.length > 1 ? (paragraphs.at(-1) ?? "") : "";
+  return trailers.split("\n").some((line) => {
+    const colon = line.indexOf(":");
+    const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+    return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
+  });
+}

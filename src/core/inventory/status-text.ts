@@ -1,6 +1,6 @@
-import { utf8Size } from "../object/utf8-size.ts";
-import { statusDocumentSchema } from "../report/published-schemas.ts";
-import type { StackStatus } from "../report/status-document.ts";
+import { utf8Size } from "../base/encoding.ts";
+import { statusDocumentSchema } from "../documents/published-schemas.ts";
+import type { StackStatus } from "../documents/status-document.ts";
 
 /**
  * A ConfigMap holds 1 MiB in all; the status leaves room for the rest of it.

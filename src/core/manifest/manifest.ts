@@ -1,5 +1,6 @@
+import type { Problem } from "../base/problem.ts";
 import type { Hook } from "../hooks/annotations.ts";
-import type { GeneratedField } from "../inputs/generated-fields.ts";
+import type { GeneratedField } from "../inputs/generated/generated-fields.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 
@@ -24,7 +25,7 @@ export function placeText({ file, line, column }: ManifestPlace): string {
 }
 
 /** What is known about a manifest that depends on a chart, variables or a decryption key. */
-export interface Rendering {
+interface Rendering {
   readonly generated: readonly GeneratedField[];
   /** It holds decrypted values or variables from Secrets. */
   readonly isSensitive: boolean;
@@ -63,3 +64,31 @@ export type ScopeOf = (kind: {
   readonly group: string;
   readonly kind: string;
 }) => "namespaced" | "cluster" | undefined;
+
+/** One object of a file, before the rest of the revision is known. */
+export interface WrittenManifest {
+  /** Its namespace is the written one: empty when the manifest names none. */
+  readonly id: ObjectId;
+  readonly apiVersion: string;
+  /** Without what is stripped. */
+  readonly body: JsonObject;
+  readonly place: ManifestPlace;
+  readonly rendering?: Rendering;
+}
+
+/** What one file says. Depends on nothing but its path and text. */
+export interface FileContent {
+  readonly manifests: readonly WrittenManifest[];
+  readonly lints: readonly Lint[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** A file that may be used, or its problems. */
+export type ParsedFile =
+  | { readonly ok: true; readonly value: FileContent }
+  | {
+      readonly ok: false;
+      readonly problems: readonly Problem[];
+      /** What can be read of it all the same: to look for more problems, never to be applied. */
+      readonly rest: readonly WrittenManifest[];
+    };

@@ -1,4 +1,4 @@
-import { groupBy } from "../graph/group-by.ts";
+import { groupBy } from "../base/group-by.ts";
 import {
   isJsonObject,
   type Json,

@@ -1,4 +1,6 @@
 import type { Drift, DriftAction, LeavingMode } from "../drift/drift.ts";
+import { canonicalText } from "../object/json.ts";
+import { objectKey } from "../object/object-id.ts";
 
 /** A drift that may be offered (`isOfferable`), and what was done about it in the pass that found it. */
 export interface OfferableDrift {
@@ -31,7 +33,7 @@ export const OPENING = -1;
 export type OfferBook = readonly Offer[];
 
 /** What is known of the pull request itself. */
-export interface OfferNotes {
+interface OfferNotes {
   /** The commit that we pushed to its branch last; empty: none is known. */
   readonly pushed: string;
   /** The newest pull request when another one was to be opened: whichever is newer is that one. */
@@ -66,3 +68,9 @@ export const OFFERS_MAX = 100;
 
 /** Drifts that a book holds, also those that turn out to be none that can be adopted; the newest are kept. */
 export const BOOK_MAX = 1_000;
+
+/** Which drift an offer is of: (object, path, manager, live value) as text. */
+export function identityOf({ id, path, manager, live }: OfferedDrift): string {
+  const value = live === undefined ? "" : canonicalText(live);
+  return JSON.stringify([objectKey(id), path, manager, value]);
+}

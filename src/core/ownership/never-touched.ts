@@ -1,4 +1,4 @@
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
 import { matchesPattern } from "./match-pattern.ts";
 

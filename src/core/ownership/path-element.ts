@@ -1,7 +1,7 @@
+import { compareText } from "../base/text.ts";
 import { isJsonList, isJsonObject, type Json } from "../object/json.ts";
-import { compareText } from "./compare-text.ts";
+import { parseJsonText } from "../object/json-text.ts";
 import type { PathElement } from "./field-path.ts";
-import { parseJsonText } from "./parse-json-text.ts";
 
 /** What one FieldsV1 key says. `unknown`: a prefix of a later server; it is passed over with what is below it. */
 export type ReadElement =

@@ -1,4 +1,4 @@
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { isLetGoMark, renderLetGoMark } from "./let-go-mark.ts";

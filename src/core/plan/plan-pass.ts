@@ -1,5 +1,5 @@
+import { compareText } from "../base/text.ts";
 import { objectKey } from "../object/object-id.ts";
-import { compareText } from "../ownership/compare-text.ts";
 import { describeUnlisted } from "../released/describe-release.ts";
 import {
   describeLeftOut,

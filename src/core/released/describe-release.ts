@@ -1,7 +1,7 @@
 import type { Lint, Manifest } from "../manifest/manifest.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
+import { readablePath } from "../object/pointer.ts";
 import { formatPath } from "../ownership/format-path.ts";
-import { readablePath } from "../report/readable-path.ts";
 import type { Released } from "./find-released.ts";
 import { AUTOSCALERS } from "./index-autoscalers.ts";
 import type { ReleasedPlace } from "./replace-released.ts";

@@ -1,4 +1,4 @@
-import type { Problem } from "../problem.ts";
+import type { Problem } from "../base/problem.ts";
 
 /** Ends one render. The checkout reports it as a validation error of the revision. */
 export class RenderError extends Error {

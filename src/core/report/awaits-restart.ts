@@ -1,4 +1,4 @@
-import type { ObjectStatus } from "./status-document.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
 
 /** A source of it changed, and its pods are about to restart: it is not where it will be. */
 export function awaitsRestart({

@@ -1,7 +1,7 @@
+import type { Mode } from "../base/mode.ts";
+import type { StackStatus } from "../documents/status-document.ts";
 import type { GraphDocument } from "../graph/document.ts";
-import type { Mode } from "../mode.ts";
 import type { SourceRef } from "../source/ref.ts";
-import type { StackStatus } from "./status-document.ts";
 
 /** What the page shows: the status, and what only a running agent knows beside it. Redacted already. */
 export interface PageDocument {

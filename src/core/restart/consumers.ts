@@ -1,11 +1,11 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
+import type { Mode } from "../base/mode.ts";
+import type { Consumer } from "../documents/consumers.ts";
 import type { Manifest } from "../manifest/manifest.ts";
-import type { Mode } from "../mode.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import type { Sighting } from "../object/sighting.ts";
 import { findPodSpecs } from "../references/pod-specs.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
-import type { Consumer } from "../report/consumers.ts";
 import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
 
 /** What decides about consumers. */

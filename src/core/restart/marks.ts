@@ -1,5 +1,5 @@
-import { CONTROL_PREFIXES } from "../control-keys.ts";
-import type { Digest } from "../digest.ts";
+import { CONTROL_PREFIXES } from "../base/control-keys.ts";
+import type { Digest } from "../base/digest.ts";
 import { type Json, type JsonObject, objectAt } from "../object/json.ts";
 import type { FieldPath } from "../ownership/field-path.ts";
 import { hasPath } from "../ownership/field-set.ts";

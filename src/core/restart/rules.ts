@@ -1,5 +1,5 @@
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { StackConfig } from "../config/agent-config.ts";
-import { CONTROL_KEYS } from "../control-keys.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf, labelOf } from "../object/live-object.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";

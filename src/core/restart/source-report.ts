@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Lint, Manifest } from "../manifest/manifest.ts";
 import { labelOf } from "../object/live-object.ts";
 import { objectKey } from "../object/object-id.ts";

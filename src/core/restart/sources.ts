@@ -1,4 +1,4 @@
-import { groupBy } from "../graph/group-by.ts";
+import { groupBy } from "../base/group-by.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
 

@@ -1,10 +1,21 @@
-import { CONTROL_KEYS } from "../control-keys.ts";
+import { CONTROL_KEYS } from "../base/control-keys.ts";
+import { maskCredentials } from "../base/masking.ts";
+import type {
+  Blame,
+  FieldBlame,
+  OwnerBlame,
+  SubresourceBlame,
+  UnownedBlame,
+} from "../documents/blame.ts";
+import { isSetByAgent } from "../documents/drift-entries.ts";
+import { redactValue, showPath } from "../documents/redaction.ts";
 import { shapeOf } from "../drift/merge-shape.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
+import { readablePath } from "../object/pointer.ts";
 import type { FieldPath } from "../ownership/field-path.ts";
 import { EMPTY_SET, type FieldSet, hasPath, leavesOf, unionSets } from "../ownership/field-set.ts";
 import {
@@ -25,18 +36,6 @@ import { modeOf } from "../plan/model/mode.ts";
 import { explainRelease } from "../released/explain-release.ts";
 import { findRelease, type ReleasedPath } from "../released/released-path.ts";
 import { replaceReleased } from "../released/replace-released.ts";
-import type {
-  Blame,
-  FieldBlame,
-  OwnerBlame,
-  SubresourceBlame,
-  UnownedBlame,
-} from "../report/blame.ts";
-import { isSetByAgent } from "../report/is-set-by-agent.ts";
-import { maskCredentials } from "../report/mask-credentials.ts";
-import { readablePath } from "../report/readable-path.ts";
-import { redactValue } from "../report/redact-value.ts";
-import { showPath } from "../report/show-path.ts";
 
 /** What Git has of the object that somebody asks about. */
 interface GitGround {

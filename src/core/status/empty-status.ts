@@ -1,4 +1,4 @@
-import type { StackStatus } from "../report/status-document.ts";
+import type { StackStatus } from "../documents/status-document.ts";
 
 /** The status of a stack before its first pass. */
 export function emptyStatus(name: string): StackStatus {

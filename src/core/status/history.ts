@@ -1,6 +1,4 @@
-import { objectKey } from "../object/object-id.ts";
-import { driftIdentity } from "../report/drift-identity.ts";
-import { maskBlocker, maskMessage } from "../report/mask-message.ts";
+import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
 import {
   type BlockerStatus,
   type ConditionStatus,
@@ -8,8 +6,9 @@ import {
   type DriftStatus,
   type FightStatus,
   type ObjectStatus,
-} from "../report/status-document.ts";
-import { withoutRevertTime } from "../report/without-revert-time.ts";
+} from "../documents/status-document.ts";
+import { maskBlocker, maskMessage } from "../documents/status-masking.ts";
+import { objectKey } from "../object/object-id.ts";
 import type { Blocker } from "../rollout/verdict.ts";
 
 /** A blocker as it may be shown, with since when it is so, by what the status said before. `now`: RFC 3339. */

@@ -1,10 +1,10 @@
-import { awaitsRestart } from "../report/awaits-restart.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
   StackStatus,
-} from "../report/status-document.ts";
+} from "../documents/status-document.ts";
+import { awaitsRestart } from "../report/awaits-restart.ts";
 
 /** Reasons that no progress of a target ends: somebody has to change something. */
 const STUCK_REASONS: ReadonlySet<string> = new Set([

@@ -1,21 +1,6 @@
-import { groupBy } from "../graph/group-by.ts";
-import type { LeftOut } from "../manifest/manifest.ts";
-import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { isOfferable } from "../offer/is-offerable.ts";
-import type { OfferableDrift } from "../offer/offer.ts";
-import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
-import {
-  isOfNoChange,
-  type ObjectPlan,
-  type OrphanPlan,
-  type Plan,
-  type PlannedDrift,
-} from "../plan/model/plan.ts";
-import type { Problem } from "../problem.ts";
-import { describeDrift } from "../report/describe-drift.ts";
-import { describeLeftOut } from "../report/describe-left-out.ts";
-import { driftIdentity } from "../report/drift-identity.ts";
-import { maskMessage } from "../report/mask-message.ts";
+import { groupBy } from "../base/group-by.ts";
+import type { Problem } from "../base/problem.ts";
+import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -28,10 +13,23 @@ import type {
   RestartStatus,
   StackStatus,
   SuspensionStatus,
-} from "../report/status-document.ts";
-import { withoutRevertTime } from "../report/without-revert-time.ts";
-import { isOpen } from "../wording/is-open.ts";
-import { isSettled } from "../wording/is-settled.ts";
+} from "../documents/status-document.ts";
+import { maskMessage } from "../documents/status-masking.ts";
+import { isOpen, isSettled } from "../documents/status-predicates.ts";
+import type { LeftOut } from "../manifest/manifest.ts";
+import { type ObjectKey, objectKey } from "../object/object-id.ts";
+import { isOfferable } from "../offer/eligibility.ts";
+import type { OfferableDrift } from "../offer/offer.ts";
+import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
+import {
+  isOfNoChange,
+  type ObjectPlan,
+  type OrphanPlan,
+  type Plan,
+  type PlannedDrift,
+} from "../plan/model/plan.ts";
+import { describeDrift } from "../report/entries/drift.ts";
+import { describeLeftOut } from "../report/entries/left-out.ts";
 import {
   addRevertTime,
   findStanding,

@@ -1,5 +1,5 @@
+import type { PlannedWrite } from "../documents/status-document.ts";
 import type { DeleteStep, WriteStep } from "../plan/model/plan.ts";
-import type { PlannedWrite } from "../report/status-document.ts";
 
 /** The requests of a step, in their order. What is deleted to be made anew is created by a later pass. */
 export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[] {

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import type { FieldPath } from "../../core/ownership/field-path.ts";
 import { goSyntax, goText, goTypeName } from "../schema/go-text.ts";
 import type { Schema } from "../schema/schema.ts";

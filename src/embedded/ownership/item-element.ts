@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import type { PathElement } from "../../core/ownership/field-path.ts";
 import { elementText } from "../../core/ownership/path-element.ts";
 import type { Schema } from "../schema/schema.ts";

@@ -1,6 +1,6 @@
+import { utf8Size } from "../../core/base/encoding.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import { utf8Size } from "../../core/object/utf8-size.ts";
 import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/field-set.ts";
 import { goJsonText } from "../schema/go-json-text.ts";
 import { compareValues } from "./compare-values.ts";

@@ -1,4 +1,4 @@
-import { compareText } from "../../core/ownership/compare-text.ts";
+import { compareText } from "../../core/base/text.ts";
 import { unionSets } from "../../core/ownership/field-set.ts";
 import { type Identity, type Manager, type Managers, managerIdentity } from "./field-manager.ts";
 

@@ -1,6 +1,6 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import {
   EMPTY_SET,
   type FieldSet,

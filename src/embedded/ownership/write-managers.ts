@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import { timeText } from "../time-text.ts";
 import type { Manager } from "./field-manager.ts";
 import { writeFields } from "./fields-codec.ts";

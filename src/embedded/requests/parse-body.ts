@@ -1,5 +1,5 @@
-import { parseYaml } from "../../core/manifest/parse-yaml.ts";
-import { quoted } from "../../core/manifest/quoted.ts";
+import { quoted } from "../../core/base/text.ts";
+import { parseYaml } from "../../core/manifest/yaml/parser.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
 import { checkSize } from "./check-size.ts";
 import { scanJson } from "./scan-json.ts";

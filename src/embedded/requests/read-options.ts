@@ -1,4 +1,4 @@
-import { utf8Size } from "../../core/object/utf8-size.ts";
+import { utf8Size } from "../../core/base/encoding.ts";
 import type { Fault } from "../fault.ts";
 import { invalidObject } from "../invalid-object.ts";
 import type { ObjectCall } from "./object-call.ts";

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 
 const HTML = /[<>&\u2028\u2029]/g;
 

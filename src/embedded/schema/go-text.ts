@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import { isInteger } from "./is-integer.ts";
 
 /** Go writes fractions from this power of ten on with an exponent. */

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import type { Place } from "./object-store.ts";
 
 /** One object and the bytes of its record in the state file. */

@@ -1,4 +1,4 @@
-import { compareText } from "../../core/ownership/compare-text.ts";
+import { compareText } from "../../core/base/text.ts";
 import { badRequest } from "../refusals.ts";
 import type { StatusError } from "../status-error.ts";
 import { isInt64, type LabelRequirement, type LabelSelector } from "./label-selector.ts";

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import { ChangeHistory, type HistoryLimits } from "./change-history.ts";
 import { keyOf, ObjectTable } from "./object-table.ts";
 

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import type { Column } from "./column.ts";
 import {
   AGE_COLUMN,

@@ -1,5 +1,5 @@
+import { compareText } from "../../core/base/text.ts";
 import { isJsonObject, type Json, listAt, objectAt, textAt } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 
 const NONE = "<none>";
 

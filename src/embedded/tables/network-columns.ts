@@ -1,3 +1,4 @@
+import { compareText } from "../../core/base/text.ts";
 import {
   type Json,
   type JsonObject,
@@ -7,7 +8,6 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import { compareText } from "../../core/ownership/compare-text.ts";
 import type { Column } from "./column.ts";
 import { labelsText, selectorText } from "./labels-text.ts";
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFile } from "../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../src/core/manifest/parsing/file.ts";
 import { pathWith } from "../../real/programs.ts";
 import {
   chart,

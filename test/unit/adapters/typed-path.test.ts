@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { typedPath } from "../../../src/adapters/files/typed-path.ts";
+import { typedPath } from "../../../src/adapters/files/paths.ts";
 
 test.each([
   { path: "/home/ada/lockstep/.lockstep/kubeconfig", typed: ".lockstep/kubeconfig" },

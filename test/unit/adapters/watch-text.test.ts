@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { watchText } from "../../../src/adapters/files/watch-text.ts";
+import { watchText } from "../../../src/adapters/files/file-watch.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const LOOK_MS = 5;

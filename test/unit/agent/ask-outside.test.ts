@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { yaml } from "../../support/graph-builders.ts";

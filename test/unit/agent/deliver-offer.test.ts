@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import { readOffers } from "../../../src/core/offer/offer-text.ts";
+import { readOffers } from "../../../src/core/offer/storage.ts";
 import { configMapText, openFakeStack } from "../../support/fake-stack.ts";
 import { found, offered } from "../../support/offer-builder.ts";
 import { EVERY_MS, look, OFFERING, openOffering, pass } from "../../support/offer-world.ts";

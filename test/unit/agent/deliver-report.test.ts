@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { flushReport, reportDrift, settleReport } from "../../../src/agent/publish/reports.ts";
 import { closeStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
+import { SourceError } from "../../../src/core/base/errors.ts";
 import { settle } from "../../support/fake-clock.ts";
 import type { FakeLedger } from "../../support/fake-ledger.ts";
 import { openFakeStack } from "../../support/fake-stack.ts";

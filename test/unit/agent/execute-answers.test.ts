@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { executeAnswers, type StepOutcome } from "../../../src/agent/apply/steps.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { annotationOf } from "../../../src/core/object/live-object.ts";
 import { FakeCluster } from "../../support/fake-cluster.ts";

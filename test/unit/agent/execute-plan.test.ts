@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { executePlan, type StepOutcome } from "../../../src/agent/apply/steps.ts";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import type { WriteStep } from "../../../src/core/plan/model/plan.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
-import { explainOrphan } from "../../../src/core/wording/explain-orphan.ts";
+import { explainOrphan } from "../../../src/core/messages/outcomes.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../support/hook-manifests.ts";
 import { settings } from "../../support/kube-manifests.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { seedStack } from "../../../src/agent/reconcile/reconciler.ts";
-import { ForgeError } from "../../../src/core/forge-error.ts";
+import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";

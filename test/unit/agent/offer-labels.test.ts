@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { ForgeError } from "../../../src/core/forge-error.ts";
+import { ForgeError } from "../../../src/core/base/errors.ts";
 import { NO_NOTES } from "../../../src/core/offer/offer.ts";
 import type { FakeStack } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";

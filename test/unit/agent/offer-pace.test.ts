@@ -3,7 +3,7 @@ import { forgetParent } from "../../../src/agent/leader/elector.ts";
 import { tellCommits } from "../../../src/agent/publish/commit-statuses.ts";
 import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { writeParent } from "../../../src/agent/state/store.ts";
-import { ForgeError } from "../../../src/core/forge-error.ts";
+import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack } from "../../support/fake-stack.ts";
 import { found, offered } from "../../support/offer-builder.ts";

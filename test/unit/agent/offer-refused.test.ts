@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { ForgeError } from "../../../src/core/forge-error.ts";
+import { ForgeError } from "../../../src/core/base/errors.ts";
 import { configMapText } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";
 import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/offer-world.ts";

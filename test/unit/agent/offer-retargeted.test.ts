@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { explainPullRequest } from "../../../src/core/wording/explain-pull-request.ts";
+import { explainPullRequest } from "../../../src/core/messages/adoption.ts";
 import { configMapText, type FakeStack } from "../../support/fake-stack.ts";
 import { offered } from "../../support/offer-builder.ts";
 import { EVERY_MS, look, openOffering, pass } from "../../support/offer-world.ts";

@@ -11,8 +11,8 @@ import {
   readStackParent,
   writeParent,
 } from "../../../src/agent/state/store.ts";
+import { SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { keyFrom } from "../../support/look-builder.ts";
 

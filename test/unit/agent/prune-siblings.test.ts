@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
+import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import { A, A_AND_C, A_ONLY, C_ONLY, deletes, holds } from "../../support/dropped-kinds.ts";
 import { FakeSource } from "../../support/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { confirmPrune } from "../../../src/agent/operations/controls.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import { deletes } from "../../support/dropped-kinds.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { keyFrom } from "../../support/look-builder.ts";

@@ -2,10 +2,9 @@ import { describe, expect, test } from "vitest";
 import { emptyKinds } from "../../../src/agent/cache/watches.ts";
 import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
 import { findSiblings } from "../../../src/agent/siblings/siblings.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { Desired } from "../../../src/core/plan/model/look.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
 import {
   A,
   A_AND_C,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { yaml } from "../../support/graph-builders.ts";
 import { keyFrom } from "../../support/look-builder.ts";

@@ -2,8 +2,7 @@ import { describe, expect, test } from "vitest";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip, takeRevision, warnOfRewrite } from "../../../src/agent/source/tracker.ts";
 import { writeParent } from "../../../src/agent/state/store.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
+import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 
 const down = new SourceError("unreachable", "the remote is down");

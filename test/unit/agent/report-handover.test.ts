@@ -8,7 +8,7 @@ import {
 } from "../../../src/agent/publish/reports.ts";
 import { type Stack, seedStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { recordEnd } from "../../../src/agent/reconcile/recorder.ts";
-import { SourceError } from "../../../src/core/source-error.ts";
+import { SourceError } from "../../../src/core/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
 import { drifts, stored } from "../../support/report-world.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
 import { settle } from "../../support/fake-clock.ts";
 import { fakeLease } from "../../support/fake-lease.ts";

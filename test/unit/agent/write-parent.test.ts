@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { extendParent, readStackParent, writeParent } from "../../../src/agent/state/store.ts";
-import { ClusterError } from "../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../src/core/base/errors.ts";
 import { readParent, type StackParent } from "../../../src/core/inventory/stack-parent.ts";
 import type { FakeCluster } from "../../support/fake-cluster.ts";
 import { openFakeStack } from "../../support/fake-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ObjectStatus } from "../../../src/core/report/status-document.ts";
+import type { ObjectStatus } from "../../../src/core/documents/status-document.ts";
 import { renderCard } from "../../../src/web/render-card.ts";
 import { openScene } from "../../../src/web/stack-scene.ts";
 import { pageEdge, pageStack } from "../../support/page-builder.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
+import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
-import type { StackStatus } from "../../../src/core/report/status-document.ts";
 import { renderPage, summarizePage } from "../../../src/web/render-page.ts";
 import { emptyPage, newStacksPage } from "../../support/empty-pages.ts";
 import { largePage } from "../../support/large-page.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { renderPage } from "../../../src/web/render-page.ts";
 import { pageOf, pageStack } from "../../support/page-builder.ts";
 import { pageLines, withClass } from "../../support/page-text.ts";

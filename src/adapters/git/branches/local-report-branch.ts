@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { LedgerChange, LedgerPort } from "../../../ports/ledger-port.ts";
 import { findGitdir } from "../local/gitdir.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type {
   OfferBranchPort,

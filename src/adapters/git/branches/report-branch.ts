@@ -1,5 +1,5 @@
+import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { LedgerPort } from "../../../ports/ledger-port.ts";
 import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";

@@ -1,4 +1,4 @@
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 
 const TRIES_MAX = 8;

@@ -2,7 +2,7 @@ import fs from "node:fs";
 import { access, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { init, setConfig } from "isomorphic-git";
-import { translateFileError } from "../../files/translate-file-error.ts";
+import { translateFileError } from "../../files/errors.ts";
 import { commitFiles, readWorkTree } from "./work-tree.ts";
 
 /**

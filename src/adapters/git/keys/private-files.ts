@@ -1,6 +1,6 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { translateFileError } from "../../files/translate-file-error.ts";
+import { translateFileError } from "../../files/errors.ts";
 import { removeAbandoned } from "../store/clone-folder.ts";
 
 /**

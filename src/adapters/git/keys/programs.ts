@@ -1,5 +1,5 @@
 import { delimiter, resolve } from "node:path";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
 
 const INSTALL = {

@@ -1,6 +1,6 @@
 import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { GitRef } from "../store/refs.ts";
 
 const SYMBOLIC_STEPS_MAX = 5;

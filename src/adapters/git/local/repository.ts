@@ -1,7 +1,7 @@
 import { basename } from "node:path";
-import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
+import { SourceError } from "../../../core/base/errors.ts";
+import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import type { SourceRef } from "../../../core/source/ref.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { Relation, SourcePort } from "../../../ports/source-port.ts";
 import { isUnmade } from "../example/repository.ts";

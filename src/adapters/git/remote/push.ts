@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { type HttpClient, packObjects } from "isomorphic-git";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import {

@@ -1,5 +1,5 @@
-import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
+import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import type { Relation, SourcePort } from "../../../ports/source-port.ts";
 import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";

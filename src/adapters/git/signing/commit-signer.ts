@@ -1,8 +1,8 @@
 import type { KeyObject } from "node:crypto";
 import { open } from "node:fs/promises";
 import { resolve } from "node:path";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
 import type { Committer, SignCommit } from "../store/commit-writer.ts";
 import { signWithSsh } from "./ssh-signature.ts";

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import { readKeyFile } from "../../files/key-file.ts";
 import { withPrivateFiles } from "../keys/private-files.ts";
 import { requireProgram } from "../keys/programs.ts";

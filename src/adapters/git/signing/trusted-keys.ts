@@ -1,4 +1,4 @@
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 
 interface TrustedKeys {
   /** In the ALLOWED SIGNERS format of ssh-keygen(1). */

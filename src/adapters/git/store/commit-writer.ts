@@ -1,5 +1,5 @@
 import { writeBlob, writeObject } from "isomorphic-git";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { LedgerChange } from "../../../ports/ledger-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";

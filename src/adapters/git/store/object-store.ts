@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import { atomicFs } from "./atomic-fs.ts";
 
 interface GitObject {

@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
-import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
+import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 

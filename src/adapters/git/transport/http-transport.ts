@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
 import { type Dispatcher, request } from "undici";
-import { SourceError } from "../../../core/source-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { createHttpsAgent } from "../../http/https-agent.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";

@@ -1,6 +1,6 @@
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { SshAddress } from "../../../core/source/address.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import { readKeyFile } from "../../files/key-file.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { withPrivateFiles } from "../keys/private-files.ts";

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
 import { type CredentialSource, type Credentials, loadCredentials } from "./credentials.ts";
 
 /**

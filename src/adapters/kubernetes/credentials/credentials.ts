@@ -2,8 +2,9 @@ import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { parse } from "yaml";
-import { ClusterError } from "../../../core/cluster-error.ts";
-import { decodeText } from "../../../core/manifest/text-encoding.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
+import { explainUnreadable } from "../../../core/messages/errors.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -11,7 +12,6 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { explainUnreadable } from "../../../core/wording/explain-unreadable.ts";
 
 /** Where the credentials come from. */
 export type CredentialSource =

@@ -1,4 +1,4 @@
-import type { ClusterError } from "../../../core/cluster-error.ts";
+import type { ClusterError } from "../../../core/base/errors.ts";
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { apiVersionOf, kindKey } from "../../../core/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";

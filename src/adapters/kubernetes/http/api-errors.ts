@@ -1,4 +1,4 @@
-import { ClusterError, type ClusterErrorCode } from "../../../core/cluster-error.ts";
+import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
 import type { ApiAnswer } from "./client.ts";
 

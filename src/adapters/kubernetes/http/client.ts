@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Agent, type Dispatcher, EnvHttpProxyAgent, ProxyAgent } from "undici";
-import { ClusterError } from "../../../core/cluster-error.ts";
-import { isLoopback } from "../../../core/config/loopback.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
 
 /** A watch event holds one object, which etcd keeps below 1.5 MiB; managedFields and a custom resource may add to it. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;

@@ -1,5 +1,5 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../../core/cluster-error.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
 import type { Sighting } from "../../../core/object/sighting.ts";
 

@@ -1,4 +1,4 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
 import { translateRefusal } from "../http/api-errors.ts";
 import type { HttpClient } from "../http/client.ts";

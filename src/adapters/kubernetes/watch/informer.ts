@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { ClusterError } from "../../../core/cluster-error.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";

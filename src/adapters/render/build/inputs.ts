@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
-import { foldersAbove } from "../../../core/manifest/folder-path.ts";
+import { foldersAbove } from "../../../core/manifest/files/source-tree.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { Sops } from "../sops/sops.ts";
 import { escapeTemplate } from "../sops/template.ts";

@@ -1,6 +1,5 @@
 import { posix } from "node:path";
-import { folderOf } from "../../../core/manifest/folder-path.ts";
-import type { TreeEntry } from "../../../core/manifest/tree-entry.ts";
+import { folderOf, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 

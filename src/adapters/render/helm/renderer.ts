@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { folderOf } from "../../../core/manifest/folder-path.ts";
+import { folderOf } from "../../../core/manifest/files/source-tree.ts";
 import { textAt } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { HelmSettings } from "../../../core/render/settings.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { decodeText } from "../../../core/manifest/text-encoding.ts";
+import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
 import type { Json } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { locateText, readMappings } from "../build/document.ts";

@@ -1,5 +1,5 @@
-import { invariant } from "../../../core/invariant.ts";
-import { decodeManifest } from "../../../core/manifest/text-encoding.ts";
+import { invariant } from "../../../core/base/invariant.ts";
+import { decodeManifest } from "../../../core/manifest/files/text-encoding.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { RenderedFile } from "../../../core/render/rendered-file.ts";
 import type { Renderer } from "../../../ports/renderer.ts";

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { SourceError } from "../../../core/source-error.ts";
-import { translateFileError } from "../../files/translate-file-error.ts";
+import { SourceError } from "../../../core/base/errors.ts";
+import { translateFileError } from "../../files/errors.ts";
 import { atExit } from "./exit.ts";
 
 const PREFIX = "lockstep-render-";

@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { translateFileError } from "../../files/translate-file-error.ts";
+import { translateFileError } from "../../files/errors.ts";
 
 const UNUSED_MS_MAX = 90 * 86_400_000;
 const CHECKSUM_LENGTH = 64;

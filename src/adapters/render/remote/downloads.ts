@@ -1,5 +1,5 @@
 import semver from "semver";
-import { isLoopback } from "../../../core/config/loopback.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
 import type { Access } from "./access.ts";

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { request } from "undici";
-import { isLoopback } from "../../../core/config/loopback.ts";
+import { SourceError } from "../../../core/base/errors.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import { createHttpsAgent } from "../../http/https-agent.ts";
 import type { Access } from "./access.ts";
 

@@ -1,9 +1,9 @@
 import { LRUCache } from "lru-cache";
+import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { checkBranch } from "../../../core/config/check-branch.ts";
+import { checkBranch } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
-import { SourceError } from "../../../core/source-error.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";

@@ -1,5 +1,5 @@
 import { parseAllDocuments } from "yaml";
-import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifest/ciphertext.ts";
+import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifest/files/ciphertext.ts";
 import { isJsonList, isJsonObject, type Json, textAt, valueAt } from "../../../core/object/json.ts";
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";

@@ -1,10 +1,10 @@
-import { ClusterError, type ClusterErrorCode } from "../../../core/cluster-error.ts";
-import { CONTROL_KEYS } from "../../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
+import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.ts";
+import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import { type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
 import { planLetGo } from "../../../core/ownership/plan-let-go.ts";
-import type { ReleasedObject } from "../../../core/report/release-document.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 

@@ -1,11 +1,11 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
-import { CONTROL_KEYS } from "../../../core/control-keys.ts";
+import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
+import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { ANY_KIND } from "../../../core/inventory/apply-set.ts";
 import { readParent } from "../../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import { type ObjectRef, parseKind } from "../../../core/object/object-id.ts";
-import type { ReleasedObject } from "../../../core/report/release-document.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
 import { explainRefusedRelease, letGo } from "./object.ts";
 import { forgetStack, type LeavingStack, readParents } from "./state.ts";

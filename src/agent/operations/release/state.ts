@@ -1,5 +1,6 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
-import { stackObjectName } from "../../../core/inventory/stack-object-name.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { stackObjectName } from "../../../core/base/stack-object-name.ts";
+import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import {
   isForeignParent,
   isParentOf,
@@ -9,7 +10,6 @@ import {
 import type { JsonObject } from "../../../core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../core/object/object-id.ts";
-import type { ReleasedObject } from "../../../core/report/release-document.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";

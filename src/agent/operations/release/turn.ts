@@ -1,6 +1,6 @@
-import { ClusterError } from "../../../core/cluster-error.ts";
-import { stackObjectName } from "../../../core/inventory/stack-object-name.ts";
-import type { StackStatus } from "../../../core/report/status-document.ts";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { stackObjectName } from "../../../core/base/stack-object-name.ts";
+import type { StackStatus } from "../../../core/documents/status-document.ts";
 import { RENEW_MS } from "../../reconcile/loop.ts";
 import { pause } from "../../runtime/timers.ts";
 import { readStatus } from "../../state/store.ts";

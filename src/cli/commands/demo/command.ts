@@ -1,4 +1,4 @@
-import { describeState } from "../../../core/wording/describe-state.ts";
+import { describeState } from "../../../core/messages/stack-state.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { Outside } from "../../context/outside.ts";
 import { withStacks } from "../../context/stacks.ts";

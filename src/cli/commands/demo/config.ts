@@ -1,6 +1,6 @@
+import { invariant } from "../../../core/base/invariant.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { parseConfig } from "../../../core/config/parse-config.ts";
-import { invariant } from "../../../core/invariant.ts";
+import { parseConfig } from "../../../core/config/parsing/parser.ts";
 
 /** The configuration of a demo, and its only stack. */
 export interface DemoConfig {

@@ -1,11 +1,9 @@
-import type { ObjectStatus, StackStatus } from "../../../core/report/status-document.ts";
-import { countText } from "../../../core/wording/count-text.ts";
-import { explainBlocker } from "../../../core/wording/explain-blocker.ts";
-import { explainAction, explainChange } from "../../../core/wording/explain-change.ts";
-import { groupByTier } from "../../../core/wording/group-by-tier.ts";
-import { isSettled } from "../../../core/wording/is-settled.ts";
-import { type Naming, nameObjects } from "../../../core/wording/name-objects.ts";
-import { shortCommit } from "../../../core/wording/short-commit.ts";
+import { countText, shortCommit } from "../../../core/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../../../core/documents/status-document.ts";
+import { isSettled } from "../../../core/documents/status-predicates.ts";
+import { explainBlocker } from "../../../core/messages/blockers.ts";
+import { explainAction, explainChange } from "../../../core/messages/drift.ts";
+import { groupByTier, type Naming, nameObjects } from "../../../core/messages/objects.ts";
 import { driftState } from "../../status/descriptions.ts";
 import type { Tone } from "../../terminal/line.ts";
 

@@ -1,5 +1,5 @@
 import type { Stack } from "../../../agent/reconcile/reconciler.ts";
-import type { StackStatus } from "../../../core/report/status-document.ts";
+import type { StackStatus } from "../../../core/documents/status-document.ts";
 import type { DemoStage } from "../../../ports/demo-stage.ts";
 import type { DemoAgent } from "./agent.ts";
 import type { Narrator } from "./narrator.ts";

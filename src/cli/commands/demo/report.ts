@@ -1,4 +1,4 @@
-import { reportPaths } from "../../../core/report/report-paths.ts";
+import { reportPaths } from "../../../core/report/plan.ts";
 import type { Playing } from "./playing.ts";
 
 /** Between two looks at the ledger, in milliseconds. */

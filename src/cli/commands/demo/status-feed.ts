@@ -1,4 +1,4 @@
-import type { StackStatus } from "../../../core/report/status-document.ts";
+import type { StackStatus } from "../../../core/documents/status-document.ts";
 
 type Follower = (status: StackStatus) => void;
 

@@ -1,5 +1,5 @@
+import type { ObjectStatus, StackStatus } from "../../../core/documents/status-document.ts";
 import { describeGraph, type GraphDocument } from "../../../core/graph/document.ts";
-import type { ObjectStatus, StackStatus } from "../../../core/report/status-document.ts";
 import {
   compareVersions,
   highestOf,

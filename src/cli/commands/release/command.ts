@@ -3,10 +3,10 @@ import { type LeftStack, letGoOfStack, ownersOf } from "../../../agent/operation
 import type { LeavingStack } from "../../../agent/operations/release/state.ts";
 import { takeTurn } from "../../../agent/operations/release/turn.ts";
 import { closeStack } from "../../../agent/reconcile/reconciler.ts";
+import { countText } from "../../../core/base/text.ts";
+import type { ReleaseDocument, ReleasedObject } from "../../../core/documents/release-document.ts";
+import type { StackStatus } from "../../../core/documents/status-document.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import type { ReleaseDocument, ReleasedObject } from "../../../core/report/release-document.ts";
-import type { StackStatus } from "../../../core/report/status-document.ts";
-import { countText } from "../../../core/wording/count-text.ts";
 import type { Command } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";

@@ -4,9 +4,11 @@ import {
   readParentStatus,
 } from "../../../agent/operations/release/state.ts";
 import { readStatus } from "../../../agent/state/store.ts";
+import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
+import type { Parsed, Problem } from "../../../core/base/problem.ts";
+import { suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { suggestKey } from "../../../core/config/suggest-key.ts";
-import { CONTROL_KEYS } from "../../../core/control-keys.ts";
+import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { parentId } from "../../../core/inventory/stack-parent.ts";
 import type { Manifest } from "../../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
@@ -22,8 +24,6 @@ import {
 import { isOwnEntry } from "../../../core/ownership/is-own-entry.ts";
 import { readManagerEntries } from "../../../core/ownership/read-manager-entries.ts";
 import { modeOf } from "../../../core/plan/model/mode.ts";
-import type { Parsed, Problem } from "../../../core/problem.ts";
-import type { ReleasedObject } from "../../../core/report/release-document.ts";
 import { checkOutAll } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { OpenedStack, Outside } from "../../context/outside.ts";

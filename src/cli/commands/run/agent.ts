@@ -1,12 +1,12 @@
 import { type LiveRecord, openLiveRecord } from "../../../agent/reconcile/live-view.ts";
 import { runStack } from "../../../agent/reconcile/loop.ts";
 import { openHookDesk } from "../../../agent/reconcile/webhooks.ts";
+import { maskCredentials } from "../../../core/base/masking.ts";
 import type { AgentConfig, Listen } from "../../../core/config/agent-config.ts";
-import { maskCredentials } from "../../../core/report/mask-credentials.ts";
-import { reportPaths } from "../../../core/report/report-paths.ts";
-import type { StackStatus } from "../../../core/report/status-document.ts";
+import type { StackStatus } from "../../../core/documents/status-document.ts";
+import { isOff } from "../../../core/documents/status-predicates.ts";
+import { reportPaths } from "../../../core/report/plan.ts";
 import { describeRef } from "../../../core/source/ref.ts";
-import { isOff } from "../../../core/wording/is-off.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside, RunningEmbedded } from "../../context/outside.ts";
 import { withStacks } from "../../context/stacks.ts";

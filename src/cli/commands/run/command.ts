@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { describeProblem } from "../../../core/wording/describe-problem.ts";
+import { describeProblem } from "../../../core/messages/errors.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { type LoadedConfig, loadConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";

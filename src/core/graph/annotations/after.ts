@@ -1,5 +1,5 @@
-import { suggestKey } from "../../config/suggest-key.ts";
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { suggestKey } from "../../base/spelling.ts";
 import type { Lint, ScopeOf } from "../../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey, parseObjectId } from "../../object/object-id.ts";
 import { type Ends, type Gate, makeEdge, parseGate } from "../model/edge.ts";

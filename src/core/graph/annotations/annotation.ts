@@ -1,6 +1,6 @@
+import type { Problem } from "../../base/problem.ts";
 import { valueAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
 import type { GraphObject } from "../model/graph-object.ts";
 
 /** What is wrong with an annotation, in words that follow its name. */

@@ -1,7 +1,7 @@
+import { groupBy } from "../../base/group-by.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { objectAt, textAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
-import { groupBy } from "../group-by.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject, ObjectProblem } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";

@@ -1,7 +1,7 @@
-import { suggestKey } from "../../config/suggest-key.ts";
-import { CONTROL_KEYS } from "../../control-keys.ts";
-import { MODES } from "../../mode.ts";
-import { shortText } from "../../report/short-text.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { shortText } from "../../base/masking.ts";
+import { MODES } from "../../base/mode.ts";
+import { suggestKey } from "../../base/spelling.ts";
 import type { ObjectProblem } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";

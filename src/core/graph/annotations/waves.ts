@@ -1,8 +1,8 @@
+import { groupBy } from "../../base/group-by.ts";
+import type { Problem } from "../../base/problem.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { textAt } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
-import { groupBy } from "../group-by.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject, ObjectProblem } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";

@@ -1,4 +1,4 @@
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../base/group-by.ts";
 
 /**
  * Which fields a reference may have. The names are those of the Elastic operator's API; `name` is a bare

@@ -1,9 +1,9 @@
-import { invariant } from "../../invariant.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Problem } from "../../base/problem.ts";
 import { type FieldValue, findFieldValues } from "../../object/field-values.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../object/json.ts";
 import { isSelected, selectByLabels } from "../../object/label-index.ts";
 import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";

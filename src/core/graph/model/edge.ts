@@ -1,8 +1,8 @@
 import semver from "semver";
+import type { Problem } from "../../base/problem.ts";
 import type { HookOrder } from "../../hooks/order.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
 
 /** What an edge waits for. `range` is a valid semver range. */
 export type Gate =

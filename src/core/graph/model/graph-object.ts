@@ -1,7 +1,7 @@
+import type { Problem } from "../../base/problem.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
 import type { Edge } from "./edge.ts";
 
 /** An object whose references are read: a manifest, or a live object. */

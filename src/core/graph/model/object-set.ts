@@ -1,9 +1,9 @@
+import { groupBy } from "../../base/group-by.ts";
 import type { ScopeOf } from "../../manifest/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
 import { indexLabels, type LabelIndex } from "../../object/label-index.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { PodTemplates } from "../../references/pod-specs.ts";
-import { groupBy } from "../group-by.ts";
 import type { GraphObject } from "./graph-object.ts";
 
 /** The objects that Git wants, found by id, by kind and by label, so that no source of edges compares all with all. */

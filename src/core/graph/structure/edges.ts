@@ -1,8 +1,8 @@
+import { groupBy } from "../../base/group-by.ts";
 import { type JsonObject, objectAt, textAt, valueAt } from "../../object/json.ts";
 import { indexLabels, type LabelIndex, selectByLabels } from "../../object/label-index.ts";
 import { podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
-import { groupBy } from "../group-by.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";

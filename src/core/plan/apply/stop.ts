@@ -1,10 +1,10 @@
-import { findUnfilledVariables } from "../../inputs/unfilled-variables.ts";
+import type { Problem } from "../../base/problem.ts";
+import { findUnfilledVariables } from "../../inputs/variables/unfilled-variables.ts";
+import { describeProblem } from "../../messages/errors.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
-import type { Problem } from "../../problem.ts";
 import { type Blocker, OWN_ORIGIN } from "../../rollout/verdict.ts";
-import { describeProblem } from "../../wording/describe-problem.ts";
 import type { World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Decision } from "../result/decision.ts";

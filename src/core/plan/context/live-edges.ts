@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
 import { findLiveEdges } from "../../graph/edges.ts";

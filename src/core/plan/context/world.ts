@@ -1,4 +1,4 @@
-import { groupBy } from "../../graph/group-by.ts";
+import { groupBy } from "../../base/group-by.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";

@@ -1,5 +1,5 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
-import type { Digest } from "../../digest.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import type { Digest } from "../../base/digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
 import { marksText, placeMarks, type RestartMarks } from "../../restart/marks.ts";

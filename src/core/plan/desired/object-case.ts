@@ -1,7 +1,7 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { SeenEdit } from "../../drift/seen-edits.ts";
 import { appliedDigestOf } from "../../inputs/render-digest.ts";
-import { isMember } from "../../inventory/is-member.ts";
+import { isMember } from "../../inventory/membership.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";

@@ -1,6 +1,7 @@
 import type { FoundDrift } from "../../drift/drift-scene.ts";
 import { NO_FIGHTS, type ObjectFights } from "../../drift/fight.ts";
 import type { LeftPlaces } from "../../drift/list-fights.ts";
+import { explainSkip } from "../../messages/outcomes.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
 import type { FieldPath } from "../../ownership/field-path.ts";
 import { EMPTY_SET } from "../../ownership/field-set.ts";
@@ -8,7 +9,6 @@ import { formatPath } from "../../ownership/format-path.ts";
 import { resolvePath } from "../../ownership/resolve-path.ts";
 import { findRelease, type ReleasedPath } from "../../released/released-path.ts";
 import { replaceReleased } from "../../released/replace-released.ts";
-import { explainSkip } from "../../wording/explain-skip.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { withoutPlaces } from "../desired/request-body.ts";

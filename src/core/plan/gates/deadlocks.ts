@@ -1,9 +1,9 @@
+import { compareText } from "../../base/text.ts";
 import { findComponents } from "../../graph/order/components.ts";
 import { findCycles } from "../../graph/order/cycles.ts";
+import { explainDeadlock, type FirmWait } from "../../messages/blockers.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { compareText } from "../../ownership/compare-text.ts";
 import type { ReasonCode } from "../../rollout/verdict.ts";
-import { explainDeadlock, type FirmWait } from "../../wording/explain-deadlock.ts";
 import { findLockstepInto, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";

@@ -1,6 +1,7 @@
 import { waveEdge } from "../../graph/annotations/waves.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
+import { explainSkip } from "../../messages/outcomes.ts";
 import {
   type ObjectId,
   type ObjectKey,
@@ -14,7 +15,6 @@ import { checkSkew } from "../../rollout/gates/skew.ts";
 import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { explainSkip } from "../../wording/explain-skip.ts";
 import { findLockstepInto, findParty, isFresh, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ChosenMode } from "../model/mode.ts";

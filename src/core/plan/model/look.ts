@@ -1,5 +1,6 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
-import type { Digest } from "../../digest.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import type { Digest } from "../../base/digest.ts";
+import type { Mode } from "../../base/mode.ts";
 import type { Transferred } from "../../drift/attribute-transferred.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fight.ts";
 import type { SeenHistory } from "../../drift/seen-edits.ts";
@@ -7,7 +8,6 @@ import type { Association } from "../../graph/associations/catalogue.ts";
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Graph } from "../../graph/model/edge.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
-import type { Mode } from "../../mode.ts";
 import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { idOf, labelOf } from "../../object/live-object.ts";

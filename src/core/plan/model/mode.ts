@@ -1,5 +1,5 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
-import { isMode, type Mode } from "../../mode.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { isMode, type Mode } from "../../base/mode.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";

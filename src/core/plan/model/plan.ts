@@ -1,13 +1,13 @@
 import type { Unadoptable } from "../../adopt/adoption.ts";
+import type { Mode } from "../../base/mode.ts";
+import type { ConditionStatus, ObjectAction, Phase } from "../../documents/status-document.ts";
 import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
 import type { Taking } from "../../drift/fight.ts";
 import type { LeftPlaces } from "../../drift/list-fights.ts";
 import type { Lint } from "../../manifest/manifest.ts";
-import type { Mode } from "../../mode.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
 import type { TransferOperation } from "../../ownership/plan-transfer.ts";
-import type { ConditionStatus, ObjectAction, Phase } from "../../report/status-document.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
 import type { ObjectMemory, WriteRefusal } from "./look.ts";

@@ -1,9 +1,9 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { shortText } from "../../base/masking.ts";
+import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
-import { shortText } from "../../report/short-text.ts";
-import { explainSkip } from "../../wording/explain-skip.ts";
 import type { Look } from "../model/look.ts";
 import { findSkip } from "../model/skip.ts";
 

@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";

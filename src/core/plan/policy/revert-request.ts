@@ -1,4 +1,5 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { maskCredentials, shortText } from "../../base/masking.ts";
 import { attribute } from "../../drift/attribute.ts";
 import type { FoundDrift } from "../../drift/drift-scene.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -7,8 +8,6 @@ import { hasPath } from "../../ownership/field-set.ts";
 import { isOwnEntry } from "../../ownership/is-own-entry.ts";
 import { isLetGoMark } from "../../ownership/let-go-mark.ts";
 import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import { maskCredentials } from "../../report/mask-credentials.ts";
-import { shortText } from "../../report/short-text.ts";
 import type { ObjectMemory, StackRules } from "../model/look.ts";
 import type { ChosenMode } from "../model/mode.ts";
 

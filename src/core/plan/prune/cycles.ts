@@ -1,9 +1,9 @@
-import { groupBy } from "../../graph/group-by.ts";
+import { groupBy } from "../../base/group-by.ts";
+import { compareText } from "../../base/text.ts";
 import { makeEdge } from "../../graph/model/edge.ts";
 import { findComponents } from "../../graph/order/components.ts";
 import { nameCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { compareText } from "../../ownership/compare-text.ts";
 import type { Sibling } from "../model/look.ts";
 import type { LiveDependent } from "./dependents.ts";
 

@@ -1,6 +1,6 @@
+import { groupBy } from "../../base/group-by.ts";
 import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
-import { groupBy } from "../../graph/group-by.ts";
 import type { GraphObject } from "../../graph/model/graph-object.ts";
 import { indexObjects } from "../../graph/model/object-set.ts";
 import { isFinishedTask } from "../../hooks/task.ts";

@@ -1,5 +1,5 @@
-import { PRUNE_TRAILER } from "../../inventory/confirms-prune.ts";
-import { countText } from "../../wording/count-text.ts";
+import { countText } from "../../base/text.ts";
+import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
 import type { Look } from "../model/look.ts";
 
 /**

@@ -1,5 +1,6 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
-import { groupBy } from "../../graph/group-by.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { groupBy } from "../../base/group-by.ts";
+import { compareText } from "../../base/text.ts";
 import { isHookTask } from "../../hooks/annotations.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
@@ -10,7 +11,6 @@ import {
   uidOf,
 } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, type ObjectRef } from "../../object/object-id.ts";
-import { compareText } from "../../ownership/compare-text.ts";
 import { ask, type World } from "../context/world.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { manifestAtKey } from "../model/look.ts";

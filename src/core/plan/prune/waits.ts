@@ -1,6 +1,6 @@
+import { compareText } from "../../base/text.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { compareText } from "../../ownership/compare-text.ts";
 import type { World } from "../context/world.ts";
 import type { OrphanKnot } from "./cycles.ts";
 import type { LiveDependent } from "./dependents.ts";

@@ -1,5 +1,5 @@
+import type { Phase } from "../../documents/status-document.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Phase } from "../../report/status-document.ts";
 import { readMarks } from "../../restart/marks.ts";
 import { templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";

@@ -1,12 +1,12 @@
-import { CONTROL_KEYS } from "../../control-keys.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { shortText } from "../../base/masking.ts";
+import type { ConditionStatus } from "../../documents/status-document.ts";
+import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
-import { readablePath } from "../../report/readable-path.ts";
-import { shortText } from "../../report/short-text.ts";
-import type { ConditionStatus } from "../../report/status-document.ts";
+import { readablePath } from "../../object/pointer.ts";
 import type { VersionReading } from "../../rollout/versions/running.ts";
-import { explainSkip } from "../../wording/explain-skip.ts";
 import { carriesWanted } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { findReverted, isRevertAsked, scopeOf } from "../drift/revert.ts";

@@ -1,4 +1,5 @@
-import { findUnadoptable } from "../../adopt/find-unadoptable.ts";
+import { findUnadoptable } from "../../adopt/eligibility.ts";
+import type { ObjectAction } from "../../documents/status-document.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
 import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
@@ -6,7 +7,6 @@ import type { JsonObject } from "../../object/json.ts";
 import { isTerminating, uidOf } from "../../object/live-object.ts";
 import { standingOf } from "../../ownership/foreign-rules.ts";
 import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import type { ObjectAction } from "../../report/status-document.ts";
 import { readVersions, type VersionReading } from "../../rollout/versions/running.ts";
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";

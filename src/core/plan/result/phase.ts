@@ -1,6 +1,6 @@
+import type { ConditionStatus, Phase } from "../../documents/status-document.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import type { ConditionStatus, Phase } from "../../report/status-document.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { hasNeverWrittenStatus } from "../../rollout/health/health.ts";
 import { assessProgress } from "../../rollout/health/progress.ts";

@@ -1,5 +1,6 @@
-import { formatTime } from "../../object/format-time.ts";
-import type { ConditionStatus } from "../../report/status-document.ts";
+import { countText } from "../../base/text.ts";
+import { formatTime } from "../../base/time.ts";
+import type { ConditionStatus } from "../../documents/status-document.ts";
 import {
   listSlowed,
   noteChanged,
@@ -7,7 +8,6 @@ import {
   type RestartPace,
   type SlowedSource,
 } from "../../restart/rate-limit.ts";
-import { countText } from "../../wording/count-text.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
 import type { Decision } from "./decision.ts";

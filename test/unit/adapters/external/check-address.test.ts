@@ -4,7 +4,7 @@ import {
   isForbiddenAddress,
   isOneOf,
 } from "../../../../src/adapters/external/check-address.ts";
-import { checkExternalHost } from "../../../../src/core/config/check-external-host.ts";
+import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
 describe("O12: addresses to which no name may lead", () => {
   test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { listRemarks } from "../../../../src/cli/status/remarks.ts";
-import type { FightStatus } from "../../../../src/core/report/status-document.ts";
+import type { FightStatus } from "../../../../src/core/documents/status-document.ts";
 import { NOW_MS, stackStatus } from "../../../support/status-builder.ts";
 
 const FIGHT: FightStatus = {

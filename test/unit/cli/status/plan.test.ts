@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderPlan } from "../../../../src/cli/status/plan.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

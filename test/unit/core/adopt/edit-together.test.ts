@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { planAdoption } from "../../../../src/core/adopt/plan-adoption.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { planAdoption } from "../../../../src/core/adopt/plan.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const FILE = "shop/all.yaml";
 const HEAD = "apiVersion: example.dev/v1\nkind: Gadget\n";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { AdoptableDrift } from "../../../../src/core/adopt/adoption.ts";
-import { findUnadoptable } from "../../../../src/core/adopt/find-unadoptable.ts";
+import { findUnadoptable } from "../../../../src/core/adopt/eligibility.ts";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { type EditedParts, editParts } from "../../../../src/core/adopt/edit-parts.ts";
-import { planAdoption } from "../../../../src/core/adopt/plan-adoption.ts";
+import { type EditedParts, editParts } from "../../../../src/core/adopt/document-edits.ts";
+import { planAdoption } from "../../../../src/core/adopt/plan.ts";
 import { READING_MAX } from "../../../../src/core/adopt/reading-budget.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { FILE, HEAD, manifestsOf } from "../../../support/adopt-text.ts";

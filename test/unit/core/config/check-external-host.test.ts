@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { checkExternalHost } from "../../../../src/core/config/check-external-host.ts";
+import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
 describe("O12: entries of external.allow", () => {
   test.each([

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { describeIssue } from "../../../../src/core/config/describe-issue.ts";
-import { locateYaml } from "../../../../src/core/config/locate-yaml.ts";
+import { describeIssue } from "../../../../src/core/config/parsing/issues.ts";
+import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
 
 /** Schemas that a later key of the configuration may bring, without words of their own. */
 test.each([

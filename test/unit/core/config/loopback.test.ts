@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
-import { checkSourceUrl } from "../../../../src/core/config/check-source-url.ts";
-import { CHECK_TEXT } from "../../../../src/core/config/check-text.ts";
-import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/loopback.ts";
+import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
+import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";
+import { CHECK_TEXT } from "../../../../src/core/config/values/text.ts";
 import { makeCertificate } from "../../../../src/embedded/api/make-certificate.ts";
 import { startApiServer } from "../../../../src/embedded/api/start-api-server.ts";
 import { isAllowedHost } from "../../../../src/web/is-allowed-host.ts";

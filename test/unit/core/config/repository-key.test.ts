@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { repositoryKey } from "../../../../src/core/config/repository-key.ts";
+import { repositoryKey } from "../../../../src/core/config/values/git.ts";
 
 test.each([
   "https://git.example/team/stack",

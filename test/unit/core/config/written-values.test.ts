@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { checkBranch } from "../../../../src/core/config/check-branch.ts";
-import { checkManagerPattern } from "../../../../src/core/config/check-manager-pattern.ts";
-import { checkSchedule } from "../../../../src/core/config/check-schedule.ts";
-import { parseDuration } from "../../../../src/core/config/parse-duration.ts";
-import { parseListen } from "../../../../src/core/config/parse-listen.ts";
-import { suggestKey } from "../../../../src/core/config/suggest-key.ts";
+import { suggestKey } from "../../../../src/core/base/spelling.ts";
+import { parseDuration } from "../../../../src/core/config/values/duration.ts";
+import { checkBranch } from "../../../../src/core/config/values/git.ts";
+import { parseListen } from "../../../../src/core/config/values/network.ts";
+import { checkManagerPattern } from "../../../../src/core/config/values/rules.ts";
+import { checkSchedule } from "../../../../src/core/config/values/schedule.ts";
 
 describe("a duration", () => {
   test.each([

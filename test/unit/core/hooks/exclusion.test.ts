@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 function parse(annotation: string): ReturnType<typeof parseFile> {
   const text = `apiVersion: batch/v1\nkind: Job\nmetadata:\n  name: wipe\n  annotations:\n    ${annotation}\n`;

@@ -5,8 +5,8 @@ import type { Graph } from "../../../../src/core/graph/model/edge.ts";
 import {
   type Assembly,
   assembleManifests,
-} from "../../../../src/core/manifest/assemble-manifests.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+} from "../../../../src/core/manifest/parsing/assembly.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { argoHook, helmHook, hookJob, syncWave } from "../../../support/hook-manifests.ts";
 import { settings } from "../../../support/kube-manifests.ts";

@@ -4,9 +4,9 @@ import {
   findGeneratedFields,
   keepLiveValues,
   withoutGeneratedValues,
-} from "../../../../src/core/inputs/generated-fields.ts";
+} from "../../../../src/core/inputs/generated/generated-fields.ts";
 import { markRendering } from "../../../../src/core/inputs/rendering.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 
 function keep(first: Json, second: Json, live: Json) {

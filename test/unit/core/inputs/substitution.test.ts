@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 import { expect, test } from "vitest";
-import { substitute } from "../../../../src/core/inputs/substitution.ts";
-import { findUnfilledVariables } from "../../../../src/core/inputs/unfilled-variables.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { substitute } from "../../../../src/core/inputs/variables/substitution.ts";
+import { findUnfilledVariables } from "../../../../src/core/inputs/variables/unfilled-variables.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const VARIABLES = {
   values: {

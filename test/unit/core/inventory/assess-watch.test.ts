@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { assessWatch } from "../../../../src/core/inventory/assess-watch.ts";
+import { assessWatch } from "../../../../src/core/inventory/agent-liveness.ts";
 import type { Sighting } from "../../../../src/core/object/sighting.ts";
 import { yaml } from "../../../support/graph-builders.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { confirmsPrune } from "../../../../src/core/inventory/confirms-prune.ts";
+import { confirmsPrune } from "../../../../src/core/inventory/stack-parent.ts";
 
 test.each([
   ["Drop all\n\nLockstep-Confirm-Prune: shop\n", true],

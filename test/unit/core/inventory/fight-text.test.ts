@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { utf8Size } from "../../../../src/core/base/encoding.ts";
 import type { ObjectFights } from "../../../../src/core/drift/fight.ts";
 import { readFights, renderFights } from "../../../../src/core/inventory/fight-text.ts";
-import { utf8Size } from "../../../../src/core/object/utf8-size.ts";
 import { every, HOUR_MS, playFight } from "../../../support/play-fight.ts";
 
 const ID = "ConfigMap/shop/a";

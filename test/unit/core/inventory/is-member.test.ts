@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isMember } from "../../../../src/core/inventory/is-member.ts";
+import { isMember } from "../../../../src/core/inventory/membership.ts";
 import { manifest, yaml } from "../../../support/graph-builders.ts";
 import { appliedAt, NEW } from "../../../support/look-builder.ts";
 import { applyObject, editObject, withStatus } from "../../../support/server-side-apply.ts";

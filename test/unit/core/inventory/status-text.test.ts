@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import {
   isSameStatusText,
   parseStatusText,
   renderStatusText,
 } from "../../../../src/core/inventory/status-text.ts";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

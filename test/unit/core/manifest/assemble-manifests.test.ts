@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { assembleManifests } from "../../../../src/core/manifest/assemble-manifests.ts";
 import type { ScopeOf } from "../../../../src/core/manifest/manifest.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { assembleManifests } from "../../../../src/core/manifest/parsing/assembly.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 import { objectKey, parseObjectId } from "../../../../src/core/object/object-id.ts";
 
 function served({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { base64Of } from "../../../../src/core/manifest/base64-of.ts";
+import { base64Of } from "../../../../src/core/base/encoding.ts";
 
 describe("base64Of", () => {
   test.each([

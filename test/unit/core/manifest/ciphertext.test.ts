@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const VALUE =
   "ENC[AES256_GCM,data:kEblwXc+bQ==,iv:e5F7dFnQlMsnrKOq3b4lQSqrrb97fZ05PIeolbHsAb0=,tag:eJCGqD30uBczmpsCxHTdKw==,type:str]";

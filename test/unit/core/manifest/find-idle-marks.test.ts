@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findIdleMarks } from "../../../../src/core/manifest/find-idle-marks.ts";
+import { findIdleMarks } from "../../../../src/core/manifest/parsing/normalization.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 
 const AFTER = "Deployment.apps/shop/db";

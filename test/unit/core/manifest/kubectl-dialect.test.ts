@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseFileAsync } from "../../../../src/agent/render/files.ts";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
-import { decodeManifest } from "../../../../src/core/manifest/text-encoding.ts";
+import { decodeManifest } from "../../../../src/core/manifest/files/text-encoding.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
 const YAML = `${HEAD}data: {a: b}\n`;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
-import { describeProblem } from "../../../../src/core/wording/describe-problem.ts";
+import { describeProblem } from "../../../../src/core/messages/errors.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseScalar } from "../../../../src/core/manifest/parse-scalar.ts";
+import { parseScalar } from "../../../../src/core/manifest/yaml/scalars.ts";
 
 function brief(text: string): string {
   const scalar = parseScalar(text);

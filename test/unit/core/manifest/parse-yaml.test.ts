@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseYaml } from "../../../../src/core/manifest/parse-yaml.ts";
+import { parseYaml } from "../../../../src/core/manifest/yaml/parser.ts";
 
 /** `<value as JSON>` or `<line>:<column> <problem>` of each document, in one line. */
 function brief(text: string): string {

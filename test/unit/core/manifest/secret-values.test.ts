@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFile } from "../../../../src/core/manifest/parse-file.ts";
+import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const MARKER = "MARKERpw";
 const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";

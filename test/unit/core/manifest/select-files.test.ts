@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { folderOf } from "../../../../src/core/manifest/folder-path.ts";
-import { isTextNeeded, selectFiles } from "../../../../src/core/manifest/select-files.ts";
-import type { TreeEntry } from "../../../../src/core/manifest/tree-entry.ts";
+import { isTextNeeded, selectFiles } from "../../../../src/core/manifest/files/selection.ts";
+import { folderOf, type TreeEntry } from "../../../../src/core/manifest/files/source-tree.ts";
 
 /** A tree as people would draw it: `path`, `path -> target`, `path @` for a submodule, `path: text`. */
 function treeOf(lines: readonly string[]): {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { stripManifest } from "../../../../src/core/manifest/strip-manifest.ts";
+import { stripManifest } from "../../../../src/core/manifest/parsing/normalization.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 
 const SECRET = { apiVersion: "v1", kind: "Secret" };

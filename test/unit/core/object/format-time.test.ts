@@ -1,7 +1,6 @@
 import { assert, integer, property } from "fast-check";
 import { describe, expect, test } from "vitest";
-import { formatTime } from "../../../../src/core/object/format-time.ts";
-import { parseTime } from "../../../../src/core/object/parse-time.ts";
+import { formatTime, parseTime } from "../../../../src/core/base/time.ts";
 
 describe("formatTime", () => {
   test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseTime } from "../../../../src/core/object/parse-time.ts";
+import { parseTime } from "../../../../src/core/base/time.ts";
 
 test.each([
   "1970-01-01T00:00:00Z",

@@ -1,11 +1,6 @@
 import { describe, expect, test } from "vitest";
-import {
-  answerOffers,
-  dropOffers,
-  enterPullRequest,
-} from "../../../../src/core/offer/answer-offers.ts";
-import { identityOf } from "../../../../src/core/offer/identity-of.ts";
-import { BOOK_MAX, type OfferableDrift } from "../../../../src/core/offer/offer.ts";
+import { BOOK_MAX, identityOf, type OfferableDrift } from "../../../../src/core/offer/offer.ts";
+import { answerOffers, dropOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
 import { compilePattern } from "../../../../src/core/ownership/compile-allow-rule.ts";
 import { brief, found, lookAt, lookWith, offered, RULES } from "../../../support/offer-builder.ts";
 

@@ -1,9 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { answerOffers, enterPullRequest } from "../../../../src/core/offer/answer-offers.ts";
-import { identityOf } from "../../../../src/core/offer/identity-of.ts";
-import { isOfferable } from "../../../../src/core/offer/is-offerable.ts";
-import { NO_NOTES, type OfferedDrift } from "../../../../src/core/offer/offer.ts";
-import { readOffers, renderOffers } from "../../../../src/core/offer/offer-text.ts";
+import { isOfferable } from "../../../../src/core/offer/eligibility.ts";
+import { identityOf, NO_NOTES, type OfferedDrift } from "../../../../src/core/offer/offer.ts";
+import { readOffers, renderOffers } from "../../../../src/core/offer/storage.ts";
+import { answerOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
 import { found, lookAt, offered } from "../../../support/offer-builder.ts";
 
 describe("the text that the parent keeps", () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { AdoptedDrift, UnadoptedDrift } from "../../../../src/core/adopt/adoption.ts";
 import { parseObjectId } from "../../../../src/core/object/object-id.ts";
 import type { Offer, OfferedDrift } from "../../../../src/core/offer/offer.ts";
-import { renderOffer } from "../../../../src/core/offer/render-offer.ts";
+import { renderOffer } from "../../../../src/core/offer/pull-request.ts";
 
 const BODY_MAX = 65_536;
 const STATES = ["reverted", "open"] as const;

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { breakCommands } from "../../../../src/core/report/break-commands.ts";
-import { markdownCode } from "../../../../src/core/report/markdown.ts";
+import { breakCommands, markdownCode } from "../../../../src/core/messages/markdown.ts";
 
 test.each([
   ["x [skip ci]", "x \\u005bskip ci]"],

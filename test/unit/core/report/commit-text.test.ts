@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { commitText } from "../../../../src/core/report/commit-text.ts";
+import { commitText } from "../../../../src/core/messages/markdown.ts";
 
 test.each([
   ["kubectl-edit", "kubectl-edit"],

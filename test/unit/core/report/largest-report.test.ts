@@ -1,14 +1,13 @@
 import { describe, expect, test } from "vitest";
+import { utf8Size } from "../../../../src/core/base/encoding.ts";
+import { showText } from "../../../../src/core/base/masking.ts";
+import type { DriftReport } from "../../../../src/core/documents/drift-report.ts";
+import { redactAgain, showPath } from "../../../../src/core/documents/redaction.ts";
+import type { DriftStatus } from "../../../../src/core/documents/status-document.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
-import { utf8Size } from "../../../../src/core/object/utf8-size.ts";
-import type { DriftReport } from "../../../../src/core/report/drift-report.ts";
-import { parseReport } from "../../../../src/core/report/parse-report.ts";
-import { planReport, type ReportDecision } from "../../../../src/core/report/plan-report.ts";
-import { redactAgain } from "../../../../src/core/report/redact-value.ts";
-import { EMPTY_QUEUE } from "../../../../src/core/report/report-queue.ts";
-import { showPath } from "../../../../src/core/report/show-path.ts";
-import { showText } from "../../../../src/core/report/show-text.ts";
-import type { DriftStatus } from "../../../../src/core/report/status-document.ts";
+import { parseReport } from "../../../../src/core/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
+import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
 import { driftReport, graphOf } from "../../../support/report-builder.ts";
 import { blockerStatus, driftStatus, objectStatus } from "../../../support/status-builder.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { markdownSentence } from "../../../../src/core/report/markdown.ts";
+import { markdownSentence } from "../../../../src/core/messages/markdown.ts";
 
 test("of a sentence that is too long the end is kept: it says what to do", () => {
   const text = markdownSentence(`no order: ${"a → ".repeat(1_000)}; in Git, drop one`);

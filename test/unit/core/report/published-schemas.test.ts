@@ -6,13 +6,13 @@ import {
   consumersSchema,
   differencesSchema,
   disownDocumentSchema,
-} from "../../../../src/core/report/published-answers.ts";
+} from "../../../../src/core/documents/published-answers.ts";
 import {
   driftReportSchema,
   releaseDocumentSchema,
   statusDocumentSchema,
-} from "../../../../src/core/report/published-schemas.ts";
-import { renderReportJson } from "../../../../src/core/report/render-report-json.ts";
+} from "../../../../src/core/documents/published-schemas.ts";
+import { renderReportJson } from "../../../../src/core/report/json-report.ts";
 import { formatJson } from "../../../support/format-json.ts";
 import { driftReport } from "../../../support/report-builder.ts";
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { isSetByAgent } from "../../../../src/core/report/is-set-by-agent.ts";
-import { readablePath } from "../../../../src/core/report/readable-path.ts";
+import { isSetByAgent } from "../../../../src/core/documents/drift-entries.ts";
+import { readablePath } from "../../../../src/core/object/pointer.ts";
 
 test.each([
   ["", ""],

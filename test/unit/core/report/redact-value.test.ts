@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
+import { maskCredentials } from "../../../../src/core/base/masking.ts";
+import { redactValue } from "../../../../src/core/documents/redaction.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { parseObjectId } from "../../../../src/core/object/object-id.ts";
-import { describeDrift } from "../../../../src/core/report/describe-drift.ts";
-import { maskCredentials } from "../../../../src/core/report/mask-credentials.ts";
-import { redactValue } from "../../../../src/core/report/redact-value.ts";
+import { describeDrift } from "../../../../src/core/report/entries/drift.ts";
 
 function redact(id: string, path: string, value: Json | undefined): string {
   const known = parseObjectId(id);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { redactAgain } from "../../../../src/core/report/redact-value.ts";
-import { renderReportJson } from "../../../../src/core/report/render-report-json.ts";
-import { renderReportMarkdown } from "../../../../src/core/report/render-report-markdown.ts";
+import { redactAgain } from "../../../../src/core/documents/redaction.ts";
+import { renderReportJson } from "../../../../src/core/report/json-report.ts";
+import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/report-builder.ts";
 import { ago, blockerStatus, driftStatus } from "../../../support/status-builder.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderReportMarkdown } from "../../../../src/core/report/render-report-markdown.ts";
+import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/report-builder.ts";
 import { ago } from "../../../support/status-builder.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { parseReport } from "../../../../src/core/report/parse-report.ts";
-import { planReport, type ReportDecision } from "../../../../src/core/report/plan-report.ts";
-import { EMPTY_QUEUE } from "../../../../src/core/report/report-queue.ts";
-import type { ObjectStatus } from "../../../../src/core/report/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/documents/status-document.ts";
+import { parseReport } from "../../../../src/core/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
+import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
 import { graphOf } from "../../../support/report-builder.ts";
 import { driftAt, EVERY_MS } from "../../../support/report-ledger.ts";
 import { blockerStatus, objectStatus } from "../../../support/status-builder.ts";

@@ -4,7 +4,7 @@ import {
   forgetCommitted,
   noteLook,
   type ReportQueue,
-} from "../../../../src/core/report/report-queue.ts";
+} from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/report-ledger.ts";
 
 /** The queue after looks that each found these drifts. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { summarizePass } from "../../../../src/core/status/summary.ts";
 import { OLD } from "../../../support/look-builder.ts";
 import {

@@ -3,7 +3,7 @@ import type {
   ObjectStatus,
   Phase,
   StackStatus,
-} from "../../../../src/core/report/status-document.ts";
+} from "../../../../src/core/documents/status-document.ts";
 import { isAtRest } from "../../../../src/core/status/rest.ts";
 import {
   blockerStatus,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { NO_MEMORY } from "../../../../src/core/plan/model/look.ts";
 import type { OrphanPlan } from "../../../../src/core/plan/model/plan.ts";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
 import {
   type PassRecord,
   type StepResult,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
-import { describeCommits } from "../../../../src/core/wording/describe-commits.ts";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import { describeCommits } from "../../../../src/core/messages/commit-status.ts";
 import {
   blockerStatus,
   driftStatus,

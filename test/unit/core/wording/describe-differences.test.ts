@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeDifferences } from "../../../../src/core/wording/describe-differences.ts";
+import { describeDifferences } from "../../../../src/core/messages/differences.ts";
 import {
   blockerStatus,
   driftStatus,

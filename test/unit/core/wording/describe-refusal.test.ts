@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeRefusal } from "../../../../src/core/wording/describe-refusal.ts";
+import { describeRefusal } from "../../../../src/core/messages/errors.ts";
 
 const WEB = "Deployment.apps/shop/web";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/status-document.ts";
-import { describeState } from "../../../../src/core/wording/describe-state.ts";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import { describeState } from "../../../../src/core/messages/stack-state.ts";
 import { objectStatus, stackStatus } from "../../../support/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";

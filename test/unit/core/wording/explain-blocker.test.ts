@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { explainBlocker } from "../../../../src/core/messages/blockers.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
-import { explainBlocker } from "../../../../src/core/wording/explain-blocker.ts";
 import { elastic, partyOf } from "../../../support/rollout-builders.ts";
 import { blockerStatus } from "../../../support/status-builder.ts";
 

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { explainCertainty } from "../../../../src/core/wording/explain-certainty.ts";
-import { nameWriter } from "../../../../src/core/wording/name-writer.ts";
+import { explainCertainty, nameWriter } from "../../../../src/core/messages/drift.ts";
 import { driftStatus, type WrittenDrift } from "../../../support/status-builder.ts";
 
 const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[] = [

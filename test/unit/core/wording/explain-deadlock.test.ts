@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainDeadlock, type FirmWait } from "../../../../src/core/wording/explain-deadlock.ts";
+import { explainDeadlock, type FirmWait } from "../../../../src/core/messages/blockers.ts";
 import { idFrom } from "../../../support/graph-builders.ts";
 
 function wait(from: string, to: string, more: Partial<FirmWait> = {}): FirmWait {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainEdit } from "../../../../src/core/wording/explain-edit.ts";
+import { explainEdit } from "../../../../src/core/messages/drift.ts";
 import { driftStatus } from "../../../support/status-builder.ts";
 
 test.each([

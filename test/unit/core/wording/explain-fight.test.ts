@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { FightStatus } from "../../../../src/core/report/status-document.ts";
-import { explainFight } from "../../../../src/core/wording/explain-fight.ts";
+import type { FightStatus } from "../../../../src/core/documents/status-document.ts";
+import { explainFight } from "../../../../src/core/messages/drift.ts";
 
 const NINE = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainLostCommit } from "../../../../src/core/wording/explain-lost-commit.ts";
+import { explainLostCommit } from "../../../../src/core/messages/errors.ts";
 
 test.each([
   ["lost", /^commit 1a2b3c4, .* is no longer in the repository: .* reapplied; push that commit/],

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainSkip } from "../../../../src/core/wording/explain-skip.ts";
+import { explainSkip } from "../../../../src/core/messages/outcomes.ts";
 
 test.each([
   { until: "", end: "" },

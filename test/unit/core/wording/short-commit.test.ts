@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shortCommit } from "../../../../src/core/wording/short-commit.ts";
+import { shortCommit } from "../../../../src/core/base/text.ts";
 
 test.each([
   ["1a2b3c4d5e6f1a2b3c4d5e6f1a2b3c4d5e6f1a2b", "1a2b3c4"],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ClusterError } from "../../../../../src/core/cluster-error.ts";
+import { ClusterError } from "../../../../../src/core/base/errors.ts";
 import { sendJson, startScriptedApi } from "../../../../support/scripted-api.ts";
 
 const GET = { method: "GET", path: "/api" } as const;

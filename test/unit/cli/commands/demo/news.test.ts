@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
 import { tellNews } from "../../../../../src/cli/commands/demo/news.ts";
-import type { ObjectStatus, StackStatus } from "../../../../../src/core/report/status-document.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+} from "../../../../../src/core/documents/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

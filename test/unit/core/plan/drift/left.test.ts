@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Mode } from "../../../../../src/core/mode.ts";
+import type { Mode } from "../../../../../src/core/base/mode.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { decide } from "../../../../support/decide.ts";
 import { manifest } from "../../../../support/graph-builders.ts";

@@ -1,10 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { WrittenHealth } from "../../../../../src/core/config/agent-config.ts";
-import {
-  checkExpression,
-  checkFieldPath,
-} from "../../../../../src/core/config/check-expression.ts";
-import type { Checked } from "../../../../../src/core/config/checked.ts";
+import type { Checked } from "../../../../../src/core/config/values/checked.ts";
+import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { compileHealth } from "../../../../../src/core/rollout/health/compile-health.ts";
 import { decide } from "../../../../support/decide.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
+import type { Mode } from "../../../../../src/core/base/mode.ts";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import type { Mode } from "../../../../../src/core/mode.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { annotationOf, labelOf } from "../../../../../src/core/object/live-object.ts";
 import { decide } from "../../../../support/decide.ts";

@@ -1,0 +1,18 @@
+import { readFile } from "node:fs/promises";
+import type { Parsed } from "../../core/base/problem.ts";
+import { refuseConfigFile } from "../../core/config/parsing/parser.ts";
+import { decodeText } from "../../core/manifest/files/text-encoding.ts";
+import { explainUnreadable } from "../../core/messages/errors.ts";
+
+/** The text of the configuration file, `undefined` when there is no such file; a problem when it cannot be read. */
+export async function readConfigFile(path: string): Promise<Parsed<string | undefined>> {
+  try {
+    return { ok: true, value: decodeText(await readFile(path)).text };
+  } catch (error) {
+    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    if (code === "ENOENT" || code === "ENOTDIR") return { ok: true, value: undefined };
+    const what = explainUnreadable(code, "file");
+    if (what === undefined) throw error;
+    return { ok: false, problems: [refuseConfigFile(path, what)] };
+  }
+}

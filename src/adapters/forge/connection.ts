@@ -1,0 +1,98 @@
+import { resolve } from "node:path";
+import { ForgeError } from "../../core/base/errors.ts";
+import type { PullRequestConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { ForgePort } from "../../ports/forge-port.ts";
+import type { OfferPorts } from "../../ports/offer-ports.ts";
+import { TokenFile } from "../files/token-file.ts";
+import { openOfferBranch } from "../git/branches/proposal-branch.ts";
+import type { Committer, SignCommit } from "../git/store/commit-writer.ts";
+import { createGiteaForge, giteaHeaders } from "./gitea.ts";
+import { createGitHubForge, gitHubHeaders } from "./github.ts";
+import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
+import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
+
+/** What main hands in. Nothing here reads the environment. */
+export interface ForgeSurroundings {
+  /** The folder of the config file; paths in the config are relative to it. */
+  readonly configFolder: string;
+  /** The value of the variable that `tokenEnv` names. */
+  readonly token: string | undefined;
+  readonly httpsProxy: string | undefined;
+  readonly noProxy: string | undefined;
+  /** The value of `NODE_EXTRA_CA_CERTS`. */
+  readonly extraCaFile?: string | undefined;
+  readonly limits?: Partial<ForgeHttpLimits>;
+  /** Epoch milliseconds. */
+  readonly now?: () => number;
+}
+
+const LIMITS: ForgeHttpLimits = {
+  connectTimeoutMs: 10_000,
+  silenceTimeoutMs: 20_000,
+  timeoutMs: 30_000,
+  answerBytesMax: 4 * 1024 * 1024,
+};
+
+const FORGES = {
+  gitea: { create: createGiteaForge, headersOf: giteaHeaders },
+  github: { create: createGitHubForge, headersOf: gitHubHeaders },
+  gitlab: { create: createGitLabForge, headersOf: gitLabHeaders },
+} as const;
+
+/** The forge of a stack's pull request; nothing is requested yet. */
+export function openForge(config: PullRequestConfig, surroundings: ForgeSurroundings): ForgePort {
+  const { api, repository } = config;
+  const { configFolder, httpsProxy, noProxy } = surroundings;
+  const { create, headersOf } = FORGES[config.forge];
+  const access: ForgeAccess = {
+    api,
+    repository,
+    readToken: tokenReader(config, surroundings),
+    headersOf,
+    caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
+    httpsProxy,
+    noProxy,
+    extraCaFile: surroundings.extraCaFile,
+    limits: { ...LIMITS, ...surroundings.limits },
+    now: surroundings.now ?? Date.now,
+  };
+  return create(new ForgeHttp(access), { api, repository });
+}
+
+function tokenReader(
+  { tokenFile, tokenEnv }: PullRequestConfig,
+  { configFolder, token }: ForgeSurroundings,
+): () => Promise<string> {
+  if (tokenFile !== undefined) {
+    const file = new TokenFile(resolve(configFolder, tokenFile));
+    return async () => await file.read();
+  }
+  const trimmed = token?.trim() ?? "";
+  return async () => {
+    if (trimmed !== "") return await Promise.resolve(trimmed);
+    throw new ForgeError(
+      "unauthorized",
+      `the environment variable ${tokenEnv ?? ""} (reports.pullRequest.tokenEnv) is not set: set it to the forge's token`,
+    );
+  };
+}
+
+/**
+ * Where a stack's pull request is opened; `undefined` without one in its config. Nothing is requested yet.
+ *
+ * @param surroundings `forgeToken`: the value of the variable that `reports.pullRequest.tokenEnv` names.
+ * @throws {SourceError} `unsupported` for a source that takes no pull request.
+ */
+export function openOffers(
+  { source, reports }: Pick<StackConfig, "source" | "reports">,
+  commits: { readonly committer: Committer; readonly sign: SignCommit | undefined },
+  surroundings: Parameters<typeof openOfferBranch>[2] & { readonly forgeToken: string | undefined },
+): OfferPorts | undefined {
+  const { pullRequest } = reports;
+  if (pullRequest === undefined) return undefined;
+  const { branch } = pullRequest;
+  return {
+    forge: openForge(pullRequest, { ...surroundings, token: surroundings.forgeToken }),
+    branch: openOfferBranch(source, { ...commits, branch }, surroundings),
+  };
+}

@@ -1,0 +1,178 @@
+import { ForgeError, type ForgeErrorCode } from "../../core/base/errors.ts";
+import { maskCredentials as maskShapes } from "../../core/base/masking.ts";
+import { visibleText } from "../../core/base/text.ts";
+import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
+import { maskCredentials } from "../http/credential-mask.ts";
+
+interface RefusingAnswer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  /** The forge's own words, masked; may be empty. */
+  readonly said: string;
+}
+
+interface RefusedQuestion {
+  readonly api: string;
+  readonly repository: string;
+  /** Follows "may not". */
+  readonly action: string;
+  readonly nowMs: number;
+}
+
+/** An answer that is no success, as a refusal that says what to do. */
+export function translateForgeRefusal(
+  answer: RefusingAnswer,
+  question: RefusedQuestion,
+): ForgeError {
+  const { status, said } = answer;
+  const where = `${question.api}: ${question.repository}`;
+  const quoted = said === "" ? `${status}` : `${status}: ${said}`;
+  const retryAtMs = readRetryTime(answer, question.nowMs);
+  if (retryAtMs !== undefined) {
+    const seconds = Math.ceil((retryAtMs - question.nowMs) / 1_000);
+    return new ForgeError(
+      "rate-limited",
+      `${where}: rate limited by the forge for ${seconds} s (${quoted}): will retry after that`,
+      { retryAtMs },
+    );
+  }
+  const { code, text } = describe(answer, { ...question, quoted });
+  return new ForgeError(code, `${where}: ${text}`);
+}
+
+function describe(
+  { status, headers }: RefusingAnswer,
+  { api, action, quoted }: RefusedQuestion & { readonly quoted: string },
+): { readonly code: ForgeErrorCode; readonly text: string } {
+  if (status < 400) return { code: "bad-answer", text: describeRedirect(headers, { api, quoted }) };
+  switch (status) {
+    case 401:
+      return {
+        code: "unauthorized",
+        text: `the forge rejected the token (${quoted}): provide a valid one through reports.pullRequest.tokenFile or tokenEnv`,
+      };
+    case 403:
+      return {
+        code: "forbidden",
+        text: `the token lacks permission to ${action} (${quoted}): grant it read and write access to pull requests, labels, comments and commit statuses`,
+      };
+    case 404:
+    case 410:
+      return {
+        code: "not-found",
+        text: `cannot ${action}: not found (${quoted}): check reports.pullRequest.repository, the branches, and the token's access`,
+      };
+    case 408:
+    case 504:
+      return { code: "timed-out", text: `the request to ${action} timed out (${quoted})` };
+    default:
+      return status >= 500
+        ? {
+            code: "unreachable",
+            text: `the forge failed to ${action} (${quoted}): will retry`,
+          }
+        : {
+            code: "refused",
+            text: `the forge rejected the request to ${action} (${quoted}): fix the cause that it reports`,
+          };
+  }
+}
+
+/** Only where to: the rest of a redirect's target can hold anything. */
+function describeRedirect(
+  headers: Readonly<Record<string, string>>,
+  { api, quoted }: { readonly api: string; readonly quoted: string },
+): string {
+  const location = headers["location"] ?? "";
+  const { origin } = URL.canParse(location, api) ? new URL(location, api) : { origin: "nowhere" };
+  return `the forge redirected outside its API, to ${origin} (${quoted}): set reports.pullRequest.api to the current base URL`;
+}
+
+interface LimitedAnswer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  /** The forge's own words. */
+  readonly said: string;
+}
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+
+/** Smaller numbers are seconds from now, larger ones seconds since 1970. */
+const EPOCH_SECONDS_MIN = 1_000_000_000;
+
+/**
+ * When a forge wants to be asked again; `undefined` when the answer is not about too many requests. Times count from the
+ * server's own clock, and lie between a second and a day ahead. Without a time it is a minute, as GitHub asks.
+ * @see https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api#exceeding-the-rate-limit
+ * @see https://docs.gitlab.com/administration/settings/user_and_ip_rate_limits/#response-headers
+ */
+function readRetryTime(answer: LimitedAnswer, nowMs: number): number | undefined {
+  if (!isLimited(answer)) return undefined;
+  const waitMs = waitOf(answer, nowMs);
+  return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
+}
+
+/** GitHub says it with 403, too. */
+function isLimited({ status, headers, said }: LimitedAnswer): boolean {
+  if (status === 429) return true;
+  if (status === 503) return headers["retry-after"] !== undefined;
+  return (
+    status === 403 &&
+    (headers["retry-after"] !== undefined ||
+      headers["x-ratelimit-remaining"] === "0" ||
+      /\brate limit|\babuse detection/i.test(said))
+  );
+}
+
+function waitOf({ headers }: LimitedAnswer, nowMs: number): number {
+  const serverMs = Date.parse(headers["date"] ?? "") || nowMs;
+  return waitForAfter(headers, serverMs) ?? waitForReset(headers, serverMs) ?? MINUTE_MS;
+}
+
+/** Seconds, or a date. */
+function waitForAfter(headers: LimitedAnswer["headers"], serverMs: number): number | undefined {
+  const after = headers["retry-after"] ?? "";
+  if (/^\d{1,9}$/.test(after)) return Number(after) * 1_000;
+  const afterMs = Date.parse(after);
+  return Number.isNaN(afterMs) ? undefined : afterMs - serverMs;
+}
+
+/** Counts only when nothing is left: GitHub names the end of the hour in every answer. */
+function waitForReset(headers: LimitedAnswer["headers"], serverMs: number): number | undefined {
+  const left = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
+  const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";
+  if (left !== "0" || !/^\d{1,12}$/.test(reset)) return undefined;
+  const seconds = Number(reset);
+  return seconds < EPOCH_SECONDS_MIN ? seconds * 1_000 : seconds * 1_000 - serverMs;
+}
+
+const LENGTH_MAX = 200;
+
+/**
+ * What a forge says about a refusal, fit for a sentence: GitHub's `message` and `errors`, Gitea's `message`, GitLab's `message`
+ * (a text, a list, or lists by field), `error` and `error_description`. Without credentials, in one line, shortened.
+ */
+export function quoteForge(json: Json | undefined, secrets: readonly string[]): string {
+  const said = [...messagesOf(json), ...errorsOf(json)].join("; ");
+  const masked = visibleText(maskShapes(maskCredentials(said, secrets)));
+  return masked.length > LENGTH_MAX ? `${masked.slice(0, LENGTH_MAX - 1)}…` : masked;
+}
+
+function messagesOf(json: Json | undefined): readonly string[] {
+  const byField = Object.entries(objectAt(json, "message") ?? {});
+  return [
+    textAt(json, "message") ?? "",
+    ...textsAt(json, "message"),
+    ...byField.map(([field]) => `${field} ${textsAt(json, "message", field).join(", ")}`),
+    textAt(json, "error_description") ?? textAt(json, "error") ?? "",
+  ].filter((each) => each !== "");
+}
+
+function errorsOf(json: Json | undefined): readonly string[] {
+  return listAt(json, "errors").flatMap((each) => {
+    const text =
+      typeof each === "string" ? each : (textAt(each, "message") ?? textAt(each, "code"));
+    return text === undefined ? [] : [text];
+  });
+}

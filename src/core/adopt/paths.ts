@@ -1,0 +1,149 @@
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type Step,
+  valueAt,
+} from "../object/json.ts";
+import { parseJsonText } from "../object/json-text.ts";
+import type { FieldPath, PathElement } from "../ownership/field-path.ts";
+import { resolvePath } from "../ownership/resolve-path.ts";
+
+/** How far a path leads into a value. */
+export interface FollowedPath {
+  /** Plain: names and indexes in this very value. */
+  readonly steps: readonly Step[];
+  /** Where they lead. */
+  readonly value: Json;
+  /** What of the path is not there. */
+  readonly left: FieldPath;
+}
+
+/** Follows a path through a manifest, in which items may stand at other positions than in the cluster. */
+export function followPath(value: Json, path: FieldPath): FollowedPath {
+  const steps: Step[] = [];
+  let here = value;
+  for (const [depth, element] of path.entries()) {
+    const step = stepOf(here, element);
+    if (step === undefined) return { steps, value: here, left: path.slice(depth) };
+    steps.push(step);
+    here = valueAt(here, step) ?? null;
+  }
+  return { steps, value: here, left: [] };
+}
+
+function stepOf(container: Json, element: PathElement): Step | undefined {
+  if (isJsonList(container)) return indexOf(container, element);
+  if (element.kind !== "field" || !isJsonObject(container)) return undefined;
+  return Object.hasOwn(container, element.name) ? element.name : undefined;
+}
+
+/** A number in a path is an index where a list is. */
+function indexOf(list: readonly Json[], element: PathElement): number | undefined {
+  const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
+  const read = isNumber ? ({ kind: "index", index: Number(element.name) } as const) : element;
+  const found = resolvePath(list, [read]);
+  if (found.kind === "missing") return undefined;
+  return read.kind === "index" ? read.index : list.indexOf(found.value);
+}
+
+/**
+ * Reads the text of `formatPath` back. A number is read as an index only where the place turns out to be a list: until then it
+ * is a field.
+ *
+ * @returns `undefined` for text that is no path.
+ */
+export function parsePath(text: string): readonly PathElement[] | undefined {
+  if (text === "") return [];
+  if (!text.startsWith("/")) return undefined;
+  const elements = text
+    .slice(1)
+    .split("/")
+    .map((segment) => parseSegment(segment.replaceAll("~1", "/").replaceAll("~0", "~")));
+  return elements.every((element) => element !== undefined) ? elements : undefined;
+}
+
+function parseSegment(segment: string): PathElement | undefined {
+  if (!segment.startsWith("[")) return { kind: "field", name: segment };
+  if (!segment.endsWith("]")) return undefined;
+  const inner = segment.slice(1, -1);
+  if (inner.startsWith("=")) {
+    const read = parseJsonText(inner.slice(1));
+    return read === undefined ? undefined : { kind: "value", value: read.value };
+  }
+  const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
+  if (typeof name === "string") return { kind: "field", name };
+  return parseKeys(inner);
+}
+
+function parseKeys(text: string): PathElement | undefined {
+  const keys = new Map<string, Json>();
+  let rest = text;
+  do {
+    const found = ATOMS.exec(rest);
+    const [name, value] = [found?.[1], found?.[2]].map(parseAtom);
+    if (found === null || typeof name !== "string" || value === undefined) return undefined;
+    keys.set(name, value);
+    rest = rest.slice(found[0].length);
+  } while (rest !== "");
+  return { kind: "key", keys };
+}
+
+/** `name=value`, each plain or a JSON scalar, and a comma when another one follows. */
+const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
+
+function parseAtom(text: string | undefined): Json | undefined {
+  if (text === undefined) return undefined;
+  const isJson = text.startsWith('"') || /^(?:true|false|null|-?\d[\d.eE+-]*)$/.test(text);
+  return isJson ? parseJsonText(text)?.value : text;
+}
+
+const OWN_KEYS: ReadonlySet<string> = new Set([
+  CONTROL_KEYS.stack,
+  CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
+  CONTROL_KEYS.partOf,
+  CONTROL_KEYS.skip,
+  CONTROL_KEYS.skipUntil,
+  CONTROL_KEYS.revert,
+]);
+const OWN_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
+
+/** Whether a label or annotation is the agent's own, or counts on the live object only. */
+function isControlKey(name: string): boolean {
+  return OWN_KEYS.has(name) || OWN_PREFIXES.some((prefix) => name.startsWith(prefix));
+}
+
+/** Names by which people tell the agent in Git what to do: live they say nothing, and a merge would give them a meaning. */
+const CONTROL_NAME = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
+
+/** Whether a path goes through a label or annotation with a meaning for the agent. */
+export function namesControlKey(path: FieldPath): boolean {
+  return path.some((element) => element.kind === "field" && CONTROL_NAME.test(element.name));
+}
+
+/** Whether a live value would bring such labels or annotations into Git, take them out of it, or change them. */
+export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
+  const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
+  return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isControlKey(name));
+}
+
+function controlMembers(value: Json): readonly (readonly [name: string, value: Json])[] {
+  if (isJsonList(value)) return value.flatMap(controlMembers);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([name, member]) =>
+    CONTROL_NAME.test(name) ? [[name, member] as const] : controlMembers(member),
+  );
+}
+
+/** A value as Git holds it: without the labels and annotations that the agent adds. */
+export function withoutControlKeys(value: Json): Json {
+  if (!isJsonObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([key]) => !isControlKey(key))
+      .map(([key, member]) => [key, withoutControlKeys(member)]),
+  );
+}

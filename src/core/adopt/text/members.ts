@@ -1,0 +1,294 @@
+import { type CST, isMap, type YAMLMap, type YAMLSeq } from "yaml";
+import type { Json } from "../../object/json.ts";
+import type { OpenText } from "./document.ts";
+import {
+  columnOfMembers,
+  itemEnd,
+  itemStart,
+  itemsOf,
+  memberEnd,
+  memberStart,
+  membersOf,
+  spanOf,
+} from "./node-span.ts";
+import {
+  flowWishOf,
+  isBlock,
+  type Quotes,
+  renderFlow,
+  renderFlowMember,
+  renderItem,
+  renderMember,
+  renderTallFlow,
+} from "./rendering.ts";
+import {
+  afterBreak,
+  beforeBreak,
+  beginsLine,
+  columnOf,
+  indented,
+  lineEnd,
+  lineStart,
+  type Splice,
+} from "./text-lines.ts";
+
+/** Adds a member to a map that has some: after the last one, written as they are. */
+export function addMember(
+  map: YAMLMap,
+  member: { readonly key: string; readonly value: Json },
+  open: OpenText,
+): readonly Splice[] {
+  const { key, value } = member;
+  const end = memberEnd(open.text, map, map.items.length - 1);
+  if (end === undefined) return [];
+  if (map.flow === true) {
+    const wish = flowWishOf(open, map);
+    const start = memberStart(map, map.items.length - 1);
+    const put = renderFlowMember(key, value, wish);
+    const tall = isTall(open.text, map, start)
+      ? `${renderFlowMember(key, null, wish).slice(0, -"null".length)}${tallValue(value, { map, open, start })}`
+      : undefined;
+    return addInFlow(map, { end, put: tall ?? put, column: tallColumn(open, map, start) }, open);
+  }
+  const lines = renderMember(key, value, { ...open.style, quotes: quotesIn(open) });
+  return addLines(end, indented(lines, columnOfMembers(open.text, map)), open);
+}
+
+/** Puts an item into a list that has some, before the one that has this index now. */
+export function addItem(
+  seq: YAMLSeq,
+  item: { readonly index: number; readonly value: Json },
+  open: OpenText,
+): readonly Splice[] {
+  const { index, value } = item;
+  if (index === 0) return addFirst(seq, value, open);
+  const end = itemEnd(open.text, seq, index - 1);
+  if (end === undefined) return [];
+  if (seq.flow === true) {
+    const start = itemStart(seq, index - 1);
+    const put = isTall(open.text, seq, start)
+      ? tallValue(value, { map: seq, open, start })
+      : renderFlow(value, flowWishOf(open, seq));
+    return addInFlow(seq, { end, put, column: tallColumn(open, seq, start) }, open);
+  }
+  const lines = renderItem(value, { ...open.style, quotes: quotesIn(open) });
+  return addLines(end, indented(lines, columnOfMembers(open.text, seq)), open);
+}
+
+function addFirst(seq: YAMLSeq, value: Json, open: OpenText): readonly Splice[] {
+  const { text, style } = open;
+  const start = itemStart(seq, 0);
+  if (start === undefined) return [];
+  if (seq.flow === true) {
+    const wish = flowWishOf(open, seq);
+    const column = tallColumn(open, seq, start);
+    const gap = column === undefined ? wish.space : style.eol + " ".repeat(column);
+    return [{ start, end: start, text: `${renderFlow(value, wish)},${gap}` }];
+  }
+  const lines = renderItem(value, { ...style, quotes: quotesIn(open) });
+  const column = columnOf(text, start);
+  const [first = "", ...rest] = lines;
+  const put = [first, ...indented(rest, column), ""].join(style.eol) + " ".repeat(column);
+  return [{ start, end: start, text: put }];
+}
+
+function addLines(
+  end: number,
+  lines: readonly string[],
+  { text, style }: OpenText,
+): readonly Splice[] {
+  const at = lineEnd(text, end);
+  return [{ start: at, end: at, text: lines.map((line) => style.eol + line).join("") }];
+}
+
+/** A comment behind the last one stays behind it: the comma comes before, the new one after it. */
+function addInFlow(
+  node: YAMLMap | YAMLSeq,
+  put: { readonly end: number; readonly put: string; readonly column: number | undefined },
+  { text, style, ...open }: OpenText,
+): readonly Splice[] {
+  const { end, column } = put;
+  const { space } = flowWishOf({ text, style, ...open }, node);
+  if (column === undefined) return [{ start: end, end, text: `,${space}${put.put}` }];
+  const line = style.eol + " ".repeat(column) + put.put;
+  const rest = text.slice(end, lineEnd(text, end));
+  if (!/^[ \t]*#/.test(rest)) return [{ start: end, end, text: `,${line}` }];
+  const at = end + rest.length;
+  return [
+    { start: end, end, text: "," },
+    { start: at, end: at, text: line },
+  ];
+}
+
+/** Each member or item between the brackets begins a line. */
+function isTall(text: string, node: YAMLMap | YAMLSeq, start: number | undefined): boolean {
+  const span = spanOf(text, node);
+  return (
+    start !== undefined &&
+    span !== undefined &&
+    lineStart(text, start) > span.start &&
+    beginsLine(text, start)
+  );
+}
+
+function tallColumn(
+  { text }: OpenText,
+  node: YAMLMap | YAMLSeq,
+  start: number | undefined,
+): number | undefined {
+  return start !== undefined && isTall(text, node, start) ? columnOf(text, start) : undefined;
+}
+
+function tallValue(
+  value: Json,
+  at: {
+    readonly map: YAMLMap | YAMLSeq;
+    readonly open: OpenText;
+    readonly start: number | undefined;
+  },
+): string {
+  const { map, open, start = 0 } = at;
+  const wish = flowWishOf(open, map);
+  if (!wish.isJson || !isBlock(value)) return renderFlow(value, wish);
+  const column = columnOf(open.text, start);
+  return renderTallFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
+}
+
+function quotesIn({ style }: OpenText): Quotes {
+  return style.isJson ? "double" : "none";
+}
+
+/** Takes a member of a map or an item of a list out, with its own lines and what follows in its last line. Others are left in it. */
+export function removeMember(
+  node: YAMLMap | YAMLSeq,
+  index: number,
+  open: OpenText,
+): readonly Splice[] {
+  const start = startOf(node, index);
+  const end = endOf(open.text, node, index);
+  if (start === undefined || end === undefined) return [];
+  return node.flow === true
+    ? removeInFlow(node, { index, start, end }, open.text)
+    : removeLines(node, { index, start, end }, open.text);
+}
+
+interface Member {
+  readonly index: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+function removeLines(
+  node: YAMLMap | YAMLSeq,
+  { index, start, end }: Member,
+  text: string,
+): readonly Splice[] {
+  const to = lineEnd(text, end);
+  if (beginsLine(text, start)) {
+    return [{ start: lineStart(text, start), end: afterBreak(text, to), text: "" }];
+  }
+  // It stands beside a dash: the next one takes its place.
+  const next = startOf(node, index + 1);
+  if (next === undefined) return [];
+  const hasComment = tokensBefore(node, index + 1).some(({ type }) => type === "comment");
+  const dashEnd = text.slice(0, start).trimEnd().length;
+  return [hasComment ? { start: dashEnd, end: to, text: "" } : { start, end: next, text: "" }];
+}
+
+function removeInFlow(
+  node: YAMLMap | YAMLSeq,
+  { index, start, end }: Member,
+  text: string,
+): readonly Splice[] {
+  const comma = tokensBefore(node, index).find(({ type }) => type === "comma");
+  const next = startOf(node, index + 1);
+  const ownEnd =
+    end +
+    (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
+  if (comma === undefined) return removeFirst({ start, ownEnd, next }, text);
+  // A comment of the one before stays behind it.
+  const note = tokensBefore(node, index).findLast(({ type }) => type === "comment");
+  if (note === undefined) return [{ start: comma.offset, end, text: "" }];
+  const noteEnd = note.offset + note.source.length;
+  // What follows in its line would be a part of that comment.
+  const isLast = ownEnd === lineEnd(text, ownEnd);
+  const own: Splice = { start: isLast ? noteEnd : start, end: ownEnd, text: "" };
+  return next === undefined
+    ? [{ start: comma.offset, end: comma.offset + 1, text: "" }, own]
+    : [own];
+}
+
+/** Comments between it and the next one are of that one. */
+function removeFirst(
+  first: { readonly start: number; readonly ownEnd: number; readonly next: number | undefined },
+  text: string,
+): readonly Splice[] {
+  const { start, ownEnd, next } = first;
+  const hasComment = next === undefined || text.slice(ownEnd, next).includes("#");
+  if (!hasComment) return [{ start, end: next, text: "" }];
+  return beginsLine(text, start) && ownEnd === lineEnd(text, ownEnd)
+    ? [{ start: lineStart(text, start), end: afterBreak(text, ownEnd), text: "" }]
+    : [{ start, end: ownEnd, text: "" }];
+}
+
+/** Takes the only member or item out from between brackets; `undefined` when nobody has a comment beside it. */
+export function removeOnlyInFlow(
+  node: YAMLMap | YAMLSeq,
+  { text }: OpenText,
+): readonly Splice[] | undefined {
+  const [span, start, end] = [spanOf(text, node), startOf(node, 0), endOf(text, node, 0)];
+  if (node.flow !== true || !span || start === undefined || end === undefined) return undefined;
+  const splices = removeInFlow(node, { index: 0, start, end }, text);
+  const [first = span] = splices;
+  const left = text.slice(span.start, first.start) + text.slice(first.end, span.end);
+  return left.includes("#") ? splices : undefined;
+}
+
+function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.SourceToken[] {
+  const written = isMap(node) ? membersOf(node) : itemsOf(node);
+  return written[index]?.before ?? [];
+}
+
+function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberStart(node, index) : itemStart(node, index);
+}
+
+function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
+}
+
+/** Puts the items of a list into another order, each with the comments above and behind it. @param order - Old indexes. */
+export function reorderItems(
+  seq: YAMLSeq,
+  order: readonly number[],
+  { text }: OpenText,
+): readonly Splice[] {
+  const spans = seq.items.map((_, index) => ({
+    start: itemStart(seq, index) ?? 0,
+    end: itemEnd(text, seq, index) ?? 0,
+  }));
+  const pieces = seq.flow === true ? spans : linesOf(text, spans);
+  return pieces.map(({ start, end }, index) => {
+    const from = pieces[order[index] ?? index] ?? { start, end };
+    return { start, end, text: text.slice(from.start, from.end) };
+  });
+}
+
+interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** From the end of the line before to the end of the last own line. */
+function linesOf(text: string, spans: readonly Range[]): readonly Range[] {
+  let before = -1;
+  return spans.map(({ start, end }) => {
+    const from = before < 0 ? firstStart(text, start) : before;
+    before = lineEnd(text, end);
+    return { start: from, end: before };
+  });
+}
+
+function firstStart(text: string, start: number): number {
+  return beginsLine(text, start) ? beforeBreak(text, lineStart(text, start)) : start;
+}

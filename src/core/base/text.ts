@@ -1,0 +1,79 @@
+import type { Step } from "../object/json.ts";
+
+/**
+ * Orders text by Unicode code points, which is the order of its UTF-8 bytes and so the order of the API server.
+ * JavaScript's own `<` compares UTF-16 units and puts U+FFFD after an emoji.
+ */
+export function compareText(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && at < b.length && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
+  // Behind an equal first half of a surrogate pair the second halves order as the code points do.
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+/** A number with its noun: `1 object`, `2 objects`. */
+export function countText(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+const MINUTE_S = 60;
+const HOUR_S = 3600;
+const DAY_S = 86_400;
+
+/** A length of time as people say it: `45s`, `3m`, `2h5m`, `3d`. A negative one is `0s`: clocks differ. */
+export function durationText(durationMs: number): string {
+  const seconds = Math.max(0, Math.floor(durationMs / 1000));
+  if (seconds < MINUTE_S) return `${seconds}s`;
+  if (seconds < HOUR_S) return `${Math.floor(seconds / MINUTE_S)}m`;
+  if (seconds >= DAY_S) return `${Math.floor(seconds / DAY_S)}d`;
+  const minutes = Math.floor((seconds % HOUR_S) / MINUTE_S);
+  return `${Math.floor(seconds / HOUR_S)}h${minutes === 0 ? "" : `${minutes}m`}`;
+}
+
+/** The name of a commit, and of nothing that stands in its place, as `working-tree`. */
+const COMMIT_NAME = /^[0-9a-f]+$/;
+
+/** A commit as people read it. */
+export function shortCommit(commit: string): string {
+  if (commit === "") return "no commit";
+  return COMMIT_NAME.test(commit) ? commit.slice(0, 7) : commit;
+}
+
+/** At most so many characters of a text of the user are repeated in a message. */
+const SHOWN_MAX = 100;
+
+/** A text of the user for a message: in quotes, control characters escaped, cut when long. */
+export function quoted(text: string): string {
+  const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
+  return JSON.stringify(shown).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
+}
+
+function escapeOf(character: string): string {
+  return `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`;
+}
+
+/** A path into a manifest as people write it: `spec.containers[0].env`, `metadata.labels["a.b/c"]`. */
+export function pathText(steps: readonly Step[]): string {
+  return steps.map(stepText).join("").replace(/^\./, "");
+}
+
+function stepText(step: Step): string {
+  if (typeof step === "number") return `[${String(step)}]`;
+  return /^[A-Za-z_][\w-]{0,99}$/.test(step) ? `.${step}` : `[${quoted(step)}]`;
+}
+
+/**
+ * Other people's text with every character that hides or moves text (controls, bidirectional overrides, zero-width and
+ * tag characters, line separators) written out as `\n`, `\u202e`, `\u{e0041}`.
+ * @see https://www.unicode.org/reports/tr36/#Bidirectional_Text_Spoofing
+ */
+export function visibleText(text: string): string {
+  return text.replaceAll(/[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/gu, writeOut);
+}
+
+function writeOut(character: string): string {
+  if (character === "\n") return "\\n";
+  if (character === "\t") return "\\t";
+  const code = (character.codePointAt(0) ?? 0).toString(16);
+  return code.length > 4 ? `\\u{${code}}` : `\\u${code.padStart(4, "0")}`;
+}

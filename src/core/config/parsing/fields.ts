@@ -1,0 +1,84 @@
+import { z } from "zod";
+import { isJsonEqual, type Json } from "../../object/json.ts";
+import type { Checked } from "../values/checked.ts";
+
+/** A mapping of which all keys are known. Its message for unknown ones lists the known ones: `describeIssue` reads it. */
+export function section<Shape extends z.ZodRawShape>(
+  shape: Shape,
+): z.ZodObject<Shape, z.core.$strict> {
+  return z.strictObject(shape, {
+    error: (issue) =>
+      issue.code === "unrecognized_keys"
+        ? writeIssueNote(Object.keys(shape).join(", "))
+        : undefined,
+  });
+}
+
+/**
+ * A text that `check` turns into a value, or complains about. Whoever wrote something else than a text is told the form,
+ * too: no form takes the empty text. `describeIssue` reads it from the message.
+ */
+export function text<Value>(
+  check: (written: string) => Checked<Value>,
+): z.ZodPipe<z.ZodString, z.ZodTransform<Awaited<Value>, string>> {
+  const empty = check("");
+  const form = empty.ok ? "text" : empty.expected;
+  return z.string({ error: () => writeIssueNote(form) }).transform((written, context): Value => {
+    const checked = check(written);
+    if (checked.ok) return checked.value;
+    context.issues.push({
+      code: "custom",
+      input: written,
+      message: checked.what,
+      params: { expected: checked.expected },
+    });
+    return z.NEVER;
+  });
+}
+
+export function wholeNumber(range: { readonly min: number; readonly max: number }): z.ZodNumber {
+  return z
+    .number()
+    .meta({ type: "integer", minimum: range.min, maximum: range.max })
+    .refine((value) => Number.isInteger(value) && value >= range.min && value <= range.max, {
+      message: "is out of range",
+      params: { expected: `an integer from ${range.min} to ${range.max}` },
+    });
+}
+
+/**
+ * A key that is reserved and not built yet: it may be written with its default, which changes nothing, so that one config fits
+ * this version and the next. Without a default nothing is accepted.
+ */
+export function notYet(fallback?: Json): z.ZodOptional<z.ZodUnknown> {
+  return z
+    .unknown()
+    .refine((value) => isDefault(value, fallback), {
+      message: "is not supported yet",
+      params: {
+        expected:
+          fallback === undefined
+            ? "the key to be removed"
+            : `the key to be removed, or its default ${JSON.stringify(fallback)}`,
+      },
+    })
+    .optional();
+}
+
+function isDefault(value: unknown, fallback: Json | undefined): boolean {
+  const parsed = z.json().safeParse(value);
+  return value === undefined || (parsed.success && isJsonEqual(parsed.data, fallback));
+}
+
+/** What no message of the schema library begins with. */
+const MARK = "lockstep:";
+
+/** A message that is no sentence, but what `describeIssue` makes one of: the schema library hands messages through and nothing else. */
+function writeIssueNote(text: string): string {
+  return `${MARK}${text}`;
+}
+
+/** `undefined` for a message of the schema library's own, which is nothing for a person. */
+export function readIssueNote(message: string): string | undefined {
+  return message.startsWith(MARK) ? message.slice(MARK.length) : undefined;
+}

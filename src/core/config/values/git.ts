@@ -1,0 +1,210 @@
+import { type Json, textAt } from "../../object/json.ts";
+import { isRemoteUrl, isSshUrl, parseSshAddress } from "../../source/address.ts";
+import type { Checked } from "./checked.ts";
+import { isLoopback } from "./network.ts";
+
+/**
+ * Checks a branch name without `refs/heads/`.
+ * @see https://git-scm.com/docs/git-check-ref-format
+ */
+export function checkBranch(text: string): Checked<string> {
+  const isWellFormed =
+    text.length <= 200 &&
+    text !== "@" &&
+    !text.startsWith("-") &&
+    !text.startsWith("refs/") &&
+    !text.includes("..") &&
+    !text.includes("@{") &&
+    // Printable, without the characters that Git keeps for itself.
+    /^[^\p{C}\p{Z}~^:?*[\\]+$/u.test(text) &&
+    text.split("/").every(isPart);
+  if (isWellFormed) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid branch name",
+    expected: "a name such as main or team/main, without refs/heads/, of at most 200 characters",
+  };
+}
+
+function isPart(part: string): boolean {
+  return part !== "" && !part.startsWith(".") && !part.endsWith(".") && !part.endsWith(".lock");
+}
+
+/** A branch pattern with the names in place of `{cluster}` and `{stack}`. */
+export function fillBranch(
+  pattern: string,
+  names: { readonly cluster: string; readonly stack: string },
+): string {
+  // A function as the replacement: `$&` in a text would mean something.
+  return pattern
+    .replaceAll("{cluster}", () => names.cluster)
+    .replaceAll("{stack}", () => names.stack);
+}
+
+/** The branch of a stack's pull request. */
+export function adoptBranchOf(names: { readonly cluster: string; readonly stack: string }): string {
+  return `${fillBranch("lockstep/{cluster}/{stack}", names)}-adopt`;
+}
+
+const LENGTH_MAX = 256;
+
+/** Characters that Git takes away from the ends of names, beside spaces. @see https://git-scm.com/docs/git-commit-tree#_commit_information */
+const CRUD = /^[\s.,:;"'\\]|[\s.,:;"'\\]$/;
+
+/** The name of somebody who commits, as it stands before `<` in a commit. */
+export function checkPersonName(text: string): Checked<string> {
+  const isName =
+    /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) && text.length <= LENGTH_MAX && !CRUD.test(text);
+  if (isName) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid committer name",
+    expected: `1 to ${LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
+  };
+}
+
+/** An e-mail address as Git takes it: forges know a signature's committer by it. */
+export function checkEmail(text: string): Checked<string> {
+  const isAddress = /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= LENGTH_MAX;
+  if (isAddress && !CRUD.test(text)) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid email address",
+    expected: "an address such as lockstep@example.org",
+  };
+}
+
+/** A line at the end of a commit's message. @see https://git-scm.com/docs/git-interpret-trailers */
+export function checkTrailer(text: string): Checked<string> {
+  const isLine = /^[A-Za-z0-9][A-Za-z0-9-]*: \S[^\p{C}\p{Zl}\p{Zp}]*$/u.test(text);
+  if (/^lockstep-/i.test(text)) {
+    return {
+      ok: false,
+      what: "is a trailer reserved by Lockstep",
+      expected:
+        "a different token, so that merging a Lockstep commit never counts as a confirmation",
+    };
+  }
+  if (isLine && text.length <= LENGTH_MAX && text.trimEnd() === text) {
+    return { ok: true, value: text };
+  }
+  return {
+    ok: false,
+    what: "is not a valid Git trailer",
+    expected: `one line "Token: value" of at most ${LENGTH_MAX} characters, such as "Skip-CI: true"`,
+  };
+}
+
+const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
+
+/** Checks where a repository is: an HTTPS or SSH URL, or a folder. A URL is never repeated in a problem: it may hold credentials. */
+export function checkSourceUrl(text: string): Checked<string> {
+  if (text === "" || /[\p{C}\p{Zl}\p{Zp}]/u.test(text)) {
+    return complain("is empty or contains control characters");
+  }
+  if (isSshUrl(text)) {
+    if (parseSshAddress(text) !== undefined) return { ok: true, value: text };
+    return {
+      ok: false,
+      what: "is not a valid SSH URL",
+      expected: "git@host:path or ssh://git@host:port/path, without a password",
+    };
+  }
+  const found = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
+  if (found !== null) return checkParts(text, found);
+  if (isRemoteUrl(text)) return complain("has an unknown scheme");
+  return { ok: true, value: text };
+}
+
+function checkParts(text: string, found: RegExpExecArray): Checked<string> {
+  const [, scheme = "", authority = "", rest = ""] = found;
+  if (authority.includes("@")) {
+    return {
+      ok: false,
+      what: "contains credentials",
+      expected: "a URL without credentials; use username with tokenFile or tokenEnv instead",
+    };
+  }
+  switch (scheme.toLowerCase()) {
+    case "https":
+    case "http":
+      return checkHttp({ text, authority, rest, isPlain: scheme.toLowerCase() === "http" });
+    default:
+      return complain("has an unknown scheme");
+  }
+}
+
+function checkHttp(url: {
+  readonly text: string;
+  readonly authority: string;
+  readonly rest: string;
+  readonly isPlain: boolean;
+}): Checked<string> {
+  if (!HOST.test(url.authority)) return complain("has no valid host");
+  if (/[?#]/.test(url.rest)) return complain("has a query or a fragment");
+  const host = url.authority.replace(/:\d{1,5}$/, "");
+  if (url.isPlain && !isLoopback(host)) return complain("does not use HTTPS");
+  return { ok: true, value: url.text };
+}
+
+function complain(what: string): Checked<string> {
+  return {
+    ok: false,
+    what,
+    expected:
+      "https://host/path, git@host:path, or a folder relative to this file (http:// only for localhost)",
+  };
+}
+
+/** Longer texts are no URL of a repository. */
+const KEY_LENGTH_MAX = 2048;
+
+/** Host and path of a URL; credentials and the port are left out. */
+const URL_FORM =
+  /^(?:https?|ssh|git|git\+ssh):\/\/(?:[^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s]+)(?::\d*)?\/([^?#\s]+)/i;
+
+/** `git@host:team/shop.git` */
+const SCP_FORM = /^(?:[^\s/@:]+@)?([^\s/:@]+):(?!\/\/)([^\s]+)$/;
+
+/**
+ * What the URL of a repository names, equal for all ways to write it: by https or ssh, with or without a user, a port and `.git`.
+ * Two repositories of one host whose paths differ in case only are not told apart. `undefined`: it is no URL.
+ */
+export function repositoryKey(url: string): string | undefined {
+  if (url.length > KEY_LENGTH_MAX) return undefined;
+  const [, host = "", path = ""] = URL_FORM.exec(url) ?? SCP_FORM.exec(url) ?? [];
+  const parts = path.split("/").filter((part) => part !== "");
+  const name = parts.join("/").replace(/\.git$/i, "");
+  return host === "" || name === "" ? undefined : `${host}/${name}`.toLowerCase();
+}
+
+/** What each source, ledger and pull request of the file is, with defaults filled in. */
+export interface StackBranches {
+  readonly index: number;
+  /** Of the repository, equal for equal ones. */
+  readonly url: string;
+  readonly source: string;
+  readonly ledger: string;
+  readonly adopt: string;
+}
+
+/** The branches of a stack as it is written in the file. */
+export function findStackBranches(config: Json, stack: Json, index: number): StackBranches {
+  const names = {
+    cluster: textAt(config, "cluster", "name") ?? "",
+    stack: textAt(stack, "name") ?? "",
+  };
+  const url = textAt(stack, "source", "url") ?? "";
+  return {
+    index,
+    url: repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, ""),
+    source: textAt(stack, "source", "branch") ?? "main",
+    ledger: fillBranch(textAt(stack, "reports", "branch") ?? "lockstep/{cluster}/{stack}", names),
+    adopt: adoptBranchOf(names),
+  };
+}
+
+/** Git cannot have both `a` and `a/b`: a ref is a file or a folder. */
+export function isSameRef(a: string, b: string): boolean {
+  return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
+}

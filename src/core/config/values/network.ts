@@ -1,0 +1,53 @@
+import type { ExternalHost, Listen } from "../agent-config.ts";
+import type { Checked } from "./checked.ts";
+
+/** Names and addresses of this machine that are everywhere the same; an IPv6 address without its brackets. */
+export const LOOPBACK_HOSTS: readonly string[] = ["127.0.0.1", "::1", "localhost"];
+
+/** Whether only programs of this machine are reached there. @param host an IPv6 address with or without brackets. */
+export function isLoopback(host: string): boolean {
+  const bare = host.replace(/^\[(.*)\]$/, "$1").toLowerCase();
+  return LOOPBACK_HOSTS.includes(bare) || /^127(?:\.\d{1,3}){3}$/.test(bare);
+}
+
+/**
+ * Reads `host:port`; an IPv6 address stands in brackets (`[::1]:8080`), which the result leaves out. Port 0 lets the system choose one.
+ *
+ * @returns `undefined` for text that is none.
+ */
+export function parseListen(text: string): Listen | undefined {
+  const found =
+    /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?)):(\d{1,5})$/.exec(
+      text,
+    );
+  const port = Number(found?.[3] ?? -1);
+  if (found === null || port > 65_535) return undefined;
+  return { host: found[1] ?? found[2] ?? "", port };
+}
+
+const FORM =
+  /^(?:\[(?<six>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]{1,44})\]|(?<name>[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?))(?::(?<port>[1-9]\d{0,4}))?$/;
+const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
+/** A host whose last part is a number is an IPv4 address in one of its many spellings. */
+const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
+
+/** An entry of `external.allow`: a host, or a host and a port; no patterns, and addresses only in their usual spelling. */
+export function checkExternalHost(text: string): Checked<ExternalHost> {
+  const { six = "", name = "", port } = FORM.exec(text)?.groups ?? {};
+  const host = six === "" ? checkName(name) : six;
+  if (host === "" || Number(port ?? 1) > 65_535) {
+    return {
+      ok: false,
+      what: "is not a valid host",
+      expected: "host or host:port, such as es.example:9200, 10.0.0.5 or [fd00::5]:9200",
+    };
+  }
+  const value = { host: host.toLowerCase(), port: port === undefined ? undefined : Number(port) };
+  return { ok: true, value };
+}
+
+/** @returns the name or IPv4 address; empty for what is neither. */
+function checkName(name: string): string {
+  const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
+  return isName ? name : "";
+}

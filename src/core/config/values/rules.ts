@@ -1,0 +1,194 @@
+import { z } from "zod";
+import type { Expression } from "../../expression/expression.ts";
+import type { FieldPath } from "../../expression/field-path.ts";
+import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
+import type { Checked } from "./checked.ts";
+import { CHECK_TEXT } from "./text.ts";
+
+/** What every object needs, or what nobody but the server writes: it cannot be left to others. */
+const KEPT = ["apiVersion", "kind", "status"];
+const KEPT_METADATA = ["", "name", "namespace"];
+
+/** A path of `ignore`: a pattern below a field of the object, never the object, its identity or its whole metadata. */
+export function checkIgnoredPath(text: string): Checked<string> {
+  const checked = CHECK_TEXT.pathPattern(text);
+  if (!checked.ok) return checked;
+  const [, first = "", second = ""] = text.split("/");
+  const isTooWide = first === "" || first.includes("*") || KEPT.includes(first);
+  const isOfIdentity =
+    first === "metadata" && (KEPT_METADATA.includes(second) || second.includes("*"));
+  if (!isTooWide && !isOfIdentity) return checked;
+  return {
+    ok: false,
+    what: "is a path that cannot be ignored",
+    expected: "a field such as /spec/replicas or /metadata/annotations/example.com~1*",
+  };
+}
+
+/** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
+export function checkNamePattern(text: string): Checked<string> {
+  if (text.length <= 253 && /^[A-Za-z0-9.:*_-]+$/.test(text)) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid object name",
+    expected: "an object name, with * as a wildcard",
+  };
+}
+
+const time = z.iso.datetime({ offset: true });
+
+/** @see https://www.rfc-editor.org/rfc/rfc3339 */
+export function checkTime(text: string): Checked<string> {
+  if (time.safeParse(text).success) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid timestamp",
+    expected: "a timestamp with a time zone, such as 2030-01-31T18:00:00Z",
+  };
+}
+
+/** Where the reading of the expression stands. */
+interface Reading {
+  /** Of each open group, outermost first, whether it repeats something inside. */
+  readonly groups: readonly boolean[];
+  /** What a quantifier would repeat now: nothing, one character or plain group, or a group that repeats inside. */
+  readonly before: "nothing" | "atom" | "repeating";
+}
+
+/** One member of a `[…]`, or the range of two. A hyphen that stands for itself is escaped, first or last. */
+const MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
+
+const TOKEN = new RegExp(
+  [
+    String.raw`\\(?:[dDwWsS]|[^A-Za-z0-9])`,
+    String.raw`\[\^?-?(?:${MEMBER})+-?\]`,
+    String.raw`\((?:\?:)?`,
+    "[)|^$]",
+    String.raw`(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??`,
+    String.raw`[^\\[\](){}|^$*+?]`,
+  ].join("|"),
+  "gsu",
+);
+
+const EXPECTED =
+  "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
+
+/**
+ * Checks the `manager` of an allow rule: an exact name, `prefix*` or `/regex/`. Regular expressions are a subset of
+ * JavaScript's, read here because the core can ask the engine only by an exception; what passes compiles without flags.
+ * A repeated group that repeats inside is refused: matching it can take for ever, and names of managers are other
+ * people's text.
+ */
+export function checkManagerPattern(text: string): Checked<string> {
+  const fault = findFault(text);
+  return fault === undefined
+    ? { ok: true, value: text }
+    : { ok: false, what: fault, expected: EXPECTED };
+}
+
+function findFault(text: string): string | undefined {
+  if (text === "" || text.length > 256 || /\p{C}/u.test(text)) {
+    return "is empty, too long or unprintable";
+  }
+  if (text.startsWith("/")) {
+    if (text.length < 3 || !text.endsWith("/")) {
+      return "is a regular expression without a closing slash";
+    }
+    return findRegexFault(text.slice(1, -1));
+  }
+  if (text.slice(0, -1).includes("*")) return "has a * that is not its last character";
+  return undefined;
+}
+
+function findRegexFault(source: string): string | undefined {
+  const tokens = tokensOf(source);
+  if (tokens === undefined) return "uses unsupported regular expression syntax";
+  let reading: Reading = { groups: [false], before: "nothing" };
+  for (const token of tokens) {
+    const next = readToken(token, reading);
+    if (typeof next === "string") return next;
+    reading = next;
+  }
+  return reading.groups.length === 1 ? undefined : "has an unclosed group";
+}
+
+/** Where the reading stands after the token, or what is wrong with it. */
+function readToken(token: string, { groups, before }: Reading): Reading | string {
+  if (token === ")") {
+    return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
+  }
+  if (/^[*+?{]/.test(token)) {
+    if (before === "nothing") return "has a quantifier with nothing to repeat";
+    if (before === "repeating") return "has nested quantifiers";
+    if (isBackwards(token)) return "has a quantifier whose minimum exceeds its maximum";
+    return { groups: [...groups.slice(0, -1), true], before: "nothing" };
+  }
+  if (isClassBackwards(token)) return "has a character range that is out of order";
+  return {
+    groups: token.startsWith("(") ? [...groups, false] : groups,
+    before: /^[(|^$]/.test(token) ? "nothing" : "atom",
+  };
+}
+
+function closeGroup(groups: readonly boolean[]): Reading {
+  const outer = groups.slice(0, -1);
+  if (groups.at(-1) !== true) return { groups: outer, before: "atom" };
+  return { groups: [...outer.slice(0, -1), true], before: "repeating" };
+}
+
+function tokensOf(source: string): readonly string[] | undefined {
+  const tokens = source.match(TOKEN) ?? [];
+  return tokens.join("") === source ? tokens : undefined;
+}
+
+/** `{3,1}` */
+function isBackwards(quantifier: string): boolean {
+  const [, least, most] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
+  return least !== undefined && most !== undefined && Number(least) > Number(most);
+}
+
+/** `[z-a]` */
+function isClassBackwards(token: string): boolean {
+  if (!token.startsWith("[")) return false;
+  const members = token
+    .slice(1, -1)
+    .replace(/^\^?-?/, "")
+    .matchAll(new RegExp(MEMBER, "gsu"));
+  return [...members].some(([, from = "", to]) => to !== undefined && lastOf(from) > lastOf(to));
+}
+
+function lastOf(character: string): number {
+  return character.replace(/^\\/, "").codePointAt(0) ?? 0;
+}
+
+/** A path of member names, `spec.template`, with a bound on its length. @returns the names. */
+export function checkMemberPath(text: string): Checked<readonly string[]> {
+  if (text.length <= 256 && /^[A-Za-z][A-Za-z0-9]*(?:\.[A-Za-z][A-Za-z0-9]*)*$/.test(text)) {
+    return { ok: true, value: text.split(".") };
+  }
+  return {
+    ok: false,
+    what: "is not a valid field path",
+    expected: "field names separated by dots, such as spec.template",
+  };
+}
+
+/** Checks a condition on an object, and reads it. */
+export function checkExpression(text: string): Checked<Expression> {
+  const parsed = parseExpression(text);
+  return parsed.ok
+    ? parsed
+    : {
+        ok: false,
+        what: parsed.what,
+        expected: `a condition such as status.phase == "Ready" && status.replicas >= 3`,
+      };
+}
+
+/** Checks a path into an object, and reads it. */
+export function checkFieldPath(text: string): Checked<FieldPath> {
+  const parsed = parseFieldPath(text);
+  return parsed.ok
+    ? parsed
+    : { ok: false, what: parsed.what, expected: "a path such as spec.image.tag" };
+}

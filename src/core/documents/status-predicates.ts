@@ -1,0 +1,30 @@
+import { awaitsRestart } from "../report/awaits-restart.ts";
+import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
+
+/** The mode of all its objects is `off`: nothing of the stack was looked at. */
+export function isOff({ objects }: StackStatus): boolean {
+  return objects.length > 0 && objects.every(({ mode }) => mode === "off");
+}
+
+/** The drift still stands and nobody allowed it, as `create-only` does. Who merely owns a value beside Git changed nothing. */
+export function isOpen(drift: DriftStatus): boolean {
+  const isHarmless = drift.class === "coowned" || drift.class === "legacy";
+  const isAllowed = drift.action === "observed" && drift.mode === "create-only";
+  return !isHarmless && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action);
+}
+
+/** The object is where it should be: nothing is to be waited for. */
+export function isSettled(object: ObjectStatus): boolean {
+  const { phase, blockers } = object;
+  const isEnd = phase === "Ready" || phase === "Done" || phase === "Skipped";
+  return isEnd && blockers.length === 0 && !awaitsRestart(object);
+}
+
+/** The newest commit was not applied. Problems of the commit in force are those of a component; those of another one kept that commit from being applied. */
+export function isTipRefused({
+  problems,
+  revision,
+  tip,
+}: Pick<StackStatus, "problems" | "revision" | "tip">): boolean {
+  return problems.length > 0 && (tip !== revision || revision === "");
+}

@@ -1,0 +1,96 @@
+import { parseYaml } from "../../manifest/yaml/parser.ts";
+import { parseScalar } from "../../manifest/yaml/scalars.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../../object/json.ts";
+import { annotationOf, labelOf } from "../../object/live-object.ts";
+import { type Expansion, expand } from "./expansion.ts";
+
+/** The variables of a stack. */
+export interface Variables {
+  readonly values: Readonly<Record<string, string>>;
+  /** Variables whose value comes from a Secret. */
+  readonly secretNames: readonly string[];
+  /** `substitute.from` was not read because there is no cluster: an unknown variable gets a placeholder. */
+  readonly isIncomplete?: boolean;
+}
+
+export interface Substitution {
+  readonly value: JsonObject;
+  readonly isChanged: boolean;
+  readonly usesSecret: boolean;
+  readonly faults: readonly (Expansion["faults"][number] & { readonly path: readonly Step[] })[];
+}
+
+const OPT_OUT = "kustomize.toolkit.fluxcd.io/substitute";
+
+/** Maps and lists that Kubernetes defines to hold strings only. */
+const STRING_PARENTS: ReadonlySet<Step | undefined> = new Set([
+  "annotations",
+  "args",
+  "command",
+  "data",
+  "labels",
+  "matchLabels",
+  "metadata",
+  "nodeSelector",
+  "selector",
+  "stringData",
+]);
+
+/** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
+export function substitute(object: JsonObject, variables: Variables): Substitution {
+  const faults: Substitution["faults"][number][] = [];
+  const found = { isChanged: false, usesSecret: false };
+  function lookup(name: string): string | undefined {
+    found.usesSecret ||= variables.secretNames.includes(name);
+    if (Object.hasOwn(variables.values, name)) return variables.values[name];
+    return variables.isIncomplete === true ? name.toLowerCase().replaceAll("_", "") : undefined;
+  }
+  function fill(template: string, path: readonly Step[]): string {
+    if (!template.includes("$")) return template;
+    const expansion = expand(template, lookup);
+    for (const fault of expansion.faults) faults.push({ ...fault, path });
+    found.isChanged ||= expansion.text !== template;
+    return expansion.text;
+  }
+  function visitObject(value: JsonObject, path: readonly Step[]): JsonObject {
+    return Object.fromEntries(
+      Object.entries(value).map(([key, member]) => [
+        fill(key, [...path, key]),
+        visit(member, [...path, key]),
+      ]),
+    );
+  }
+  function visit(value: Json, path: readonly Step[]): Json {
+    if (isJsonList(value)) return value.map((item, index) => visit(item, [...path, index]));
+    if (isJsonObject(value)) return visitObject(value, path);
+    if (typeof value !== "string") return value;
+    const text = fill(value, path);
+    // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
+    return text === value || /^[^\w$]|\n/.test(value) ? text : retype(text, path);
+  }
+  const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
+  const value = isDisabled ? object : visitObject(object, []);
+  return { value, ...found, faults };
+}
+
+/** Flux substitutes in YAML text, so a result may be a number, a boolean, a list or a quoted string. */
+function retype(text: string, path: readonly Step[]): Json {
+  const isStringField = STRING_PARENTS.has(path.at(-2)) || path.at(-3) === "env";
+  if (/^(["']).*\1$/.test(text)) return readYaml(text);
+  if (isStringField) return text;
+  if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
+  const scalar = parseScalar(text);
+  if (scalar.kind === "null") return null;
+  return "value" in scalar ? scalar.value : text;
+}
+
+function readYaml(text: string): Json {
+  const [document] = parseYaml(text);
+  return document === undefined || document.problems.length > 0 ? text : document.value;
+}

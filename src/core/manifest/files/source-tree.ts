@@ -1,0 +1,91 @@
+/** Symlinks followed for one path, as in Linux. */
+const LINK_HOPS_MAX = 40;
+
+/** What a path names once all symlinks in it are followed. */
+export type Target =
+  | { readonly kind: "file"; readonly entry: TreeEntry }
+  | { readonly kind: "folder"; readonly path: string }
+  | { readonly kind: "submodule" | "missing" | "outside" };
+
+/** The entries of a commit, seen as a checkout would show them. */
+export class SourceTree {
+  readonly #entries: ReadonlyMap<string, TreeEntry>;
+  readonly #folders: ReadonlySet<string>;
+  readonly #targetOf: (link: string) => string | undefined;
+
+  constructor(entries: readonly TreeEntry[], targetOf: (link: string) => string | undefined) {
+    this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
+    this.#folders = new Set([".", ...entries.flatMap(({ path }) => foldersAbove(path))]);
+    this.#targetOf = targetOf;
+  }
+
+  /** All entries below a folder, sorted by path. Symlinks are not followed. */
+  list(folder: string): readonly TreeEntry[] {
+    return [...this.#entries.values()]
+      .filter(({ path }) => isWithin(path, folder))
+      .toSorted((a, b) => (a.path < b.path ? -1 : 1));
+  }
+
+  resolve(path: string): Target {
+    const reached: string[] = [];
+    const ahead = stepsOf(path);
+    let hops = 0;
+    for (let step = ahead.shift(); step !== undefined; step = ahead.shift()) {
+      if (step !== "..") reached.push(step);
+      else if (reached.pop() === undefined) return { kind: "outside" };
+      const entry = this.#entries.get(reached.join("/"));
+      if (entry?.kind === "submodule") return { kind: "submodule" };
+      if (entry?.kind !== "symlink") continue;
+      const target = this.#targetOf(entry.path) ?? "";
+      if (target.startsWith("/")) return { kind: "outside" };
+      hops += 1;
+      if (hops > LINK_HOPS_MAX) return { kind: "missing" };
+      reached.pop();
+      ahead.unshift(...stepsOf(target));
+    }
+    return this.#targetAt(reached.join("/") || ".");
+  }
+
+  #targetAt(path: string): Target {
+    const entry = this.#entries.get(path);
+    if (entry !== undefined) return { kind: "file", entry };
+    return this.#folders.has(path) ? { kind: "folder", path } : { kind: "missing" };
+  }
+}
+
+function stepsOf(path: string): string[] {
+  return path.split("/").filter((step) => step !== "" && step !== ".");
+}
+
+/** One entry of a Git tree. */
+export interface TreeEntry {
+  /** Path from the repository's root. */
+  readonly path: string;
+  readonly kind: "file" | "symlink" | "submodule";
+  /** The blob's (or, for a submodule, the commit's) object id. */
+  readonly oid: string;
+}
+
+/** The folder of a path, `.` for one in the repository's root. */
+export function folderOf(path: string): string {
+  const slash = path.lastIndexOf("/");
+  return slash < 0 ? "." : path.slice(0, slash);
+}
+
+/** The folders that a path lies in, the deepest first, `.` last. */
+export function foldersAbove(path: string): readonly string[] {
+  const folders: string[] = [];
+  for (let here = path; here !== "."; here = folderOf(here)) folders.push(folderOf(here));
+  return folders;
+}
+
+/** Whether `path` is `folder` or lies in it. */
+export function isWithin(path: string, folder: string): boolean {
+  return folder === "." || path === folder || path.startsWith(`${folder}/`);
+}
+
+/** A folder as the config or a kustomization writes it, without `./` and slashes at its ends; `.` for the root. */
+export function plainFolder(written: string): string {
+  const steps = written.split("/").filter((step) => step !== "" && step !== ".");
+  return steps.length === 0 ? "." : steps.join("/");
+}

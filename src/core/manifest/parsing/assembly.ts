@@ -1,0 +1,327 @@
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import type { Problem } from "../../base/problem.ts";
+import { pathText, quoted } from "../../base/text.ts";
+import { expandHooks } from "../../hooks/expansion.ts";
+import { CLUSTER_SCOPED_KINDS } from "../../object/cluster-scoped-kinds.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../object/json.ts";
+import { annotationOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import {
+  type Lint,
+  type Manifest,
+  type ManifestPlace,
+  placeText,
+  type ScopeOf,
+  type WrittenManifest,
+} from "../manifest.ts";
+
+/** Objects in one revision. */
+const OBJECTS_MAX = 100_000;
+const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
+
+interface AssembleOptions {
+  /** For namespaced objects that name none. */
+  readonly defaultNamespace: string;
+  /** What the cluster serves; asked last. A kind that nobody knows is taken as namespaced. */
+  readonly scopeOf: ScopeOf;
+  /** Our inventory, Lease and key objects: no manifest may name them. */
+  readonly ownObjects: ReadonlySet<ObjectKey>;
+}
+
+/** The manifests of a revision, sorted by object key, keys unique. */
+interface AssembledManifests {
+  readonly skipped: ReadonlySet<ObjectKey>;
+  readonly manifests: readonly Manifest[];
+  readonly lints: readonly Lint[];
+}
+
+/** With problems, `rest` has the first manifest of each object: to look for more problems, never to be applied. */
+export type Assembly =
+  | { readonly ok: true; readonly value: AssembledManifests }
+  | {
+      readonly ok: false;
+      readonly problems: readonly Problem[];
+      readonly rest: readonly Manifest[];
+    };
+
+/**
+ * Makes the desired state of a revision of what its files say: namespaces filled in, contradictions
+ * between files found. The order of `written` does not matter.
+ *
+ * @returns The manifests; or all problems, sorted by place.
+ */
+export function assembleManifests(
+  written: readonly WrittenManifest[],
+  options: AssembleOptions,
+): Assembly {
+  if (written.length > OBJECTS_MAX) {
+    return { ok: false, problems: [tooMany(written.length)], rest: [] };
+  }
+  const scopeOf = scopeWithin(written, options.scopeOf);
+  const placed = written
+    .toSorted((a, b) => comparePlaces(a.place, b.place))
+    .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
+  const { manifests, skipped, ...hooks } = expandHooks(placed.map(({ manifest }) => manifest));
+  const problems = [
+    ...hooks.problems,
+    ...findTwins(manifests),
+    ...manifests.flatMap((manifest) => findFaults(manifest, options.ownObjects)),
+  ];
+  if (problems.length > 0) return { ok: false, problems, rest: firstOfEach(manifests) };
+  return {
+    ok: true,
+    value: {
+      manifests: sortedByKey(manifests),
+      skipped,
+      lints: [...placed, hooks].flatMap(({ lints }) => lints),
+    },
+  };
+}
+
+/** Kubernetes' own kinds first, then the definitions in the set, then what the cluster says. */
+function scopeWithin(written: readonly WrittenManifest[], ask: ScopeOf): ScopeOf {
+  const defined = new Map(
+    written.flatMap(({ id, body }) => {
+      if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
+      const group = textAt(body, "spec", "group") ?? "";
+      const kind = textAt(body, "spec", "names", "kind") ?? "";
+      const scope = textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced";
+      return [[kindKey({ group, kind }), scope] as const];
+    }),
+  );
+  return (kind) =>
+    CLUSTER_SCOPED_KINDS.has(kindKey(kind)) ? "cluster" : (defined.get(kindKey(kind)) ?? ask(kind));
+}
+
+function withNamespace(
+  written: WrittenManifest,
+  scopeOf: ScopeOf,
+  defaultNamespace: string,
+): { readonly manifest: Manifest; readonly lints: readonly Lint[] } {
+  const { id, body } = written;
+  const { namespace: _, ...metadata } = objectAt(body, "metadata") ?? {};
+  if (scopeOf(id) === "cluster") {
+    const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
+    if (id.namespace === "") return { manifest, lints: [] };
+    const what = `${objectKey(manifest.id)} is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
+    return { manifest, lints: [{ where: placeText(written.place), what }] };
+  }
+  const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
+  return {
+    manifest: {
+      ...written,
+      id: { ...id, namespace },
+      body: { ...body, metadata: { ...metadata, namespace } },
+    },
+    lints: [],
+  };
+}
+
+/** Two manifests for one object, each later one with the place of the first. */
+function findTwins(manifests: readonly Manifest[]): readonly Problem[] {
+  const firsts = new Map<ObjectKey, ManifestPlace>();
+  return manifests.flatMap(({ id, place }) => {
+    const key = objectKey(id);
+    const first = firsts.get(key);
+    if (first === undefined) {
+      firsts.set(key, place);
+      return [];
+    }
+    return [
+      {
+        where: placeText(place),
+        what: `${key} is already defined at ${placeText(first)}`,
+        expected: "one manifest for each object",
+      },
+    ];
+  });
+}
+
+function findFaults(manifest: Manifest, ownObjects: ReadonlySet<ObjectKey>): readonly Problem[] {
+  const { id, body, place } = manifest;
+  const key = objectKey(id);
+  const faults = [
+    ...findDuplicateItems(id, body).map((what) => ({ what, expected: "each item once" })),
+    ...marksOf(manifest).map((mark) => ({
+      what: `${mark} is reserved for Lockstep`,
+      expected: "a manifest without it",
+    })),
+    ...(ownObjects.has(key) ? [ownFault(id)] : []),
+  ];
+  return faults.map(({ what, expected }) => ({
+    where: placeText(place),
+    what: `${key}: ${what}`,
+    expected,
+  }));
+}
+
+/** Labels and annotations that say whose an object is. Only the agent may write them. */
+function marksOf({ body }: Manifest): readonly string[] {
+  const labels = objectAt(body, "metadata", "labels");
+  const keys = isJsonObject(labels) ? Object.keys(labels) : [];
+  return [
+    ...keys
+      .filter((key) => key === CONTROL_KEYS.stack || key.startsWith(APPLY_SET_PREFIX))
+      .map((key) => `label ${key}`),
+    ...(annotationOf(body, CONTROL_KEYS.revision) === undefined
+      ? []
+      : [`annotation ${CONTROL_KEYS.revision}`]),
+  ];
+}
+
+function ownFault(id: ObjectId): { readonly what: string; readonly expected: string } {
+  return {
+    what: `this ${id.kind} is reserved for Lockstep's own state`,
+    expected: "another name or namespace",
+  };
+}
+
+function tooMany(count: number): Problem {
+  return {
+    where: ".",
+    what: `the revision has ${String(count)} objects`,
+    expected: `at most ${String(OBJECTS_MAX)} objects in a stack`,
+  };
+}
+
+function firstOfEach(manifests: readonly Manifest[]): readonly Manifest[] {
+  const latestFirst = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
+  return sortedByKey([...new Map(latestFirst).values()]);
+}
+
+/** By UTF-16 units, not by locale: the order must be the same on every machine. */
+function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
+  return manifests
+    .map((manifest) => ({ manifest, key: objectKey(manifest.id) }))
+    .toSorted((a, b) => compareTexts(a.key, b.key))
+    .map(({ manifest }) => manifest);
+}
+
+function comparePlaces(a: ManifestPlace, b: ManifestPlace): number {
+  return compareTexts(a.file, b.file) || a.line - b.line || a.column - b.column;
+}
+
+function compareTexts(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}
+
+/** A list whose items the server tells apart by keys. */
+interface KeyedList {
+  readonly path: readonly string[];
+  readonly keys: readonly string[];
+}
+
+const CONTAINERS: readonly KeyedList[] = [
+  { path: ["containers"], keys: ["name"] },
+  { path: ["initContainers"], keys: ["name"] },
+  { path: ["ephemeralContainers"], keys: ["name"] },
+];
+const POD_LISTS: readonly KeyedList[] = [
+  ...CONTAINERS,
+  { path: ["volumes"], keys: ["name"] },
+  { path: ["imagePullSecrets"], keys: ["name"] },
+  { path: ["hostAliases"], keys: ["ip"] },
+  { path: ["resourceClaims"], keys: ["name"] },
+  { path: ["schedulingGates"], keys: ["name"] },
+  { path: ["topologySpreadConstraints"], keys: ["topologyKey", "whenUnsatisfiable"] },
+];
+const CONTAINER_LISTS: readonly KeyedList[] = [
+  { path: ["env"], keys: ["name"] },
+  { path: ["ports"], keys: ["containerPort", "protocol"] },
+  { path: ["volumeMounts"], keys: ["mountPath"] },
+  { path: ["volumeDevices"], keys: ["devicePath"] },
+  { path: ["resources", "claims"], keys: ["name"] },
+];
+const SERVICE_LISTS: readonly KeyedList[] = [
+  { path: ["spec", "ports"], keys: ["port", "protocol"] },
+];
+
+/** What a key is when the item leaves it out. Others have no default. */
+const DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
+
+/** Where the kinds of Kubernetes keep a pod spec. */
+const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["/Pod", ["spec"]],
+  ["/PodTemplate", ["template", "spec"]],
+  ["/ReplicationController", ["spec", "template", "spec"]],
+  ["apps/DaemonSet", ["spec", "template", "spec"]],
+  ["apps/Deployment", ["spec", "template", "spec"]],
+  ["apps/ReplicaSet", ["spec", "template", "spec"]],
+  ["apps/StatefulSet", ["spec", "template", "spec"]],
+  ["batch/CronJob", ["spec", "jobTemplate", "spec", "template", "spec"]],
+  ["batch/Job", ["spec", "template", "spec"]],
+]);
+
+/**
+ * Items that the server would refuse as duplicates, each as a sentence with its path:
+ * `spec.template.spec.containers[0].env: two items named "A"`. Only kinds whose lists are known
+ * by heart: pods, their templates, Services.
+ *
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy (listType: map)
+ */
+function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
+  const place = `${id.group}/${id.kind}`;
+  if (place === "/Service") return duplicatesIn(body, [], SERVICE_LISTS);
+  const podSpec = POD_SPECS.get(place);
+  if (podSpec === undefined) return [];
+  return [
+    ...duplicatesIn(body, podSpec, POD_LISTS),
+    ...CONTAINERS.flatMap(({ path }) => containerDuplicates(body, [...podSpec, ...path])),
+  ];
+}
+
+function containerDuplicates(body: JsonObject, path: readonly Step[]): readonly string[] {
+  const containers = valueAt(body, ...path);
+  if (!isJsonList(containers)) return [];
+  return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], CONTAINER_LISTS));
+}
+
+function duplicatesIn(
+  body: JsonObject,
+  base: readonly Step[],
+  lists: readonly KeyedList[],
+): readonly string[] {
+  return lists.flatMap(({ path, keys }) => {
+    const steps = [...base, ...path];
+    const items = valueAt(body, ...steps);
+    if (!isJsonList(items)) return [];
+    return repeated(items.flatMap((item) => keyTextOf(item, keys))).map(
+      (text) => `${pathText(steps)}: two items ${text}`,
+    );
+  });
+}
+
+/** Nothing for an item without its keys: that is for the server to say. */
+function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
+  if (!isJsonObject(item)) return [];
+  const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
+  const parts = values.map((value) => (isScalar(value) ? shown(value) : undefined));
+  if (parts.includes(undefined)) return [];
+  if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];
+  return [`with ${keys.map((key, index) => `${key} ${parts[index] ?? ""}`).join(", ")}`];
+}
+
+function isScalar(value: Json | undefined): value is string | number {
+  return typeof value === "string" || typeof value === "number";
+}
+
+function shown(value: string | number): string {
+  return typeof value === "string" ? quoted(value) : String(value);
+}
+
+function repeated(texts: readonly string[]): readonly string[] {
+  const seen = new Set<string>();
+  const twice = new Set<string>();
+  for (const text of texts) (seen.has(text) ? twice : seen).add(text);
+  return [...twice];
+}

@@ -1,0 +1,200 @@
+import type { Problem } from "../../base/problem.ts";
+import type { Variables } from "../../inputs/variables/substitution.ts";
+import { isJsonList } from "../../object/json.ts";
+import { explainUnreadDocument, isWholeObject, LFS_POINTER } from "../files/unread-input.ts";
+import type { LeftOut, Lint, ParsedFile, SourceFile } from "../manifest.ts";
+import type { TextPlace, YamlDocument, YamlProblem } from "../yaml/document.ts";
+import { parseYaml } from "../yaml/parser.ts";
+import { isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
+
+/** Length of a text without any key of an object that is read all the same, to tell slips and why it does not parse. */
+const STRANGER_LENGTH_MAX = 256 * 1024;
+/** So many problems of one file are told; a person mends the first ones first. */
+const PROBLEMS_MAX = 100;
+/** The characters that kubectl's YAML does not take anywhere. */
+const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
+
+/**
+ * Reads the Kubernetes objects of one file, YAML or JSON, of any number of documents. Documents
+ * that are no Kubernetes objects are left out. Never throws. Depends on nothing but its arguments, so
+ * the answer can be kept per blob.
+ *
+ * @returns All problems of the file, each with `path:line:column`. Of a file with a problem
+ * nothing may be applied.
+ */
+export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
+  const steps = parseFileInSteps(file, variables);
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+  }
+}
+
+/** `parseFile` with a pause after each document. */
+export function* parseFileInSteps(
+  file: SourceFile,
+  variables?: Variables,
+): Generator<void, ParsedFile> {
+  const unreadable = wholeFileProblem(file);
+  if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
+  const { path, text } = file;
+  const isMentioned = mentionsObject(text);
+  const forbidden = findForbidden(text);
+  if (forbidden !== undefined) return refuse(forbidden, { file, isMentioned });
+  const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
+  if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
+  return joinReadings(yield* readDocuments(file, { isMentioned }, variables), path);
+}
+
+/** Ends with the first document that is broken where no object can be meant, or when there are problems enough. */
+function* readDocuments(
+  file: SourceFile,
+  { isMentioned }: { readonly isMentioned: boolean },
+  variables: Variables | undefined,
+): Generator<void, readonly DocumentReading[]> {
+  const readings: DocumentReading[] = [];
+  let count = 0;
+  for (const document of parseYaml(file.text)) {
+    const reading = readDocument(document, { file, isMentioned }, variables);
+    readings.push(reading);
+    count += reading.problems.length;
+    if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
+    yield;
+  }
+  return readings;
+}
+
+function joinReadings(readings: readonly DocumentReading[], path: string): ParsedFile {
+  const manifests = readings.flatMap((reading) => reading.manifests);
+  const problems = readings.flatMap((reading) => reading.problems);
+  if (problems.length > 0) {
+    return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
+  }
+  const unread = readings.find((reading) => reading.fault !== undefined)?.fault;
+  // A file without any object is none of ours; a stray document among objects is a surprise.
+  if (readings.every((reading) => reading.isStray)) {
+    return leaveOut(unread ?? { where: path, fault: null });
+  }
+  const lints = readings.flatMap((reading) => reading.lints);
+  return { ok: true, value: { manifests, lints, leftOut: unread === undefined ? [] : [unread] } };
+}
+
+function leaveOut(file: LeftOut): ParsedFile {
+  return { ok: true, value: { manifests: [], lints: [], leftOut: [file] } };
+}
+
+/** A fault of the whole text is a problem only where an object may be meant. */
+function refuse(
+  { what, expected, ...place }: YamlProblem,
+  { file, isMentioned }: { readonly file: SourceFile; readonly isMentioned: boolean },
+): ParsedFile {
+  const where = whereOf(file.path, place);
+  if (!isMentioned) return leaveOut({ where, fault: what });
+  return { ok: false, problems: [{ where, what, expected }], rest: [] };
+}
+
+interface DocumentReading extends ParsedObjects {
+  /** Whether the document is no Kubernetes object. */
+  readonly isStray: boolean;
+  /** Why the document was not understood, where that is no problem but holds pruning. */
+  readonly fault?: LeftOut;
+}
+
+/** What makes a file unreadable before anything in it is looked at. */
+function wholeFileProblem({ path, text }: SourceFile): Problem | undefined {
+  if (!text.startsWith(LFS_POINTER)) return undefined;
+  return {
+    where: `${path}:1:1`,
+    what: "the file is a Git LFS pointer, which is not supported",
+    expected: "the file itself in Git",
+  };
+}
+
+function findForbidden(text: string): YamlProblem | undefined {
+  const found = FORBIDDEN.exec(text);
+  if (found === null) return undefined;
+  return {
+    ...placeIn(text, found.index),
+    what: "control characters are not allowed in YAML",
+    expected: 'an escape such as "\\u0007" in double quotes',
+  };
+}
+
+function readDocument(
+  document: YamlDocument,
+  { file, isMentioned }: { readonly file: SourceFile; readonly isMentioned: boolean },
+  variables: Variables | undefined,
+): DocumentReading {
+  const problems = documentProblems(document, file);
+  const nothing = { manifests: [], lints: [], problems: [], isStray: true };
+  if (document.isBroken) {
+    const [first] = problems;
+    if (isMentioned || first === undefined) return { ...nothing, problems };
+    return { ...nothing, fault: { where: first.where, fault: first.what } };
+  }
+  const { value } = document;
+  if (!isObjectLike(value)) return readStray(document, file);
+  const objects = parseObject(value, { file: file.path, placeOf: document.placeOf, variables });
+  return {
+    ...objects,
+    lints: [...documentLints(document, file), ...objects.lints],
+    // What could not be taken is null in the value: more problems might follow from that alone.
+    manifests: problems.length === 0 ? objects.manifests : [],
+    problems: [...problems, ...objects.problems],
+    isStray: false,
+  };
+}
+
+function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): boolean {
+  // A repeated kind or metadata suggests a missing `---`, which would drop an object.
+  const isOverride =
+    repeatedKey !== undefined && repeatedKey !== "kind" && repeatedKey !== "metadata";
+  return isHarmless === true || (isOverride && file.allowsRepeatedKeys === true);
+}
+
+function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
+  return document.problems
+    .filter((each) => !isWarning(each, file))
+    .map(({ what, expected, ...place }) => ({
+      where: whereOf(file.path, place),
+      what,
+      expected,
+    }));
+}
+
+function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[] {
+  return document.problems
+    .filter((each) => isWarning(each, file))
+    .map((each) => ({ where: whereOf(file.path, each), what: each.what }));
+}
+
+function readStray({ value, placeOf }: YamlDocument, { path }: SourceFile): DocumentReading {
+  const nothing = { manifests: [], lints: [], problems: [], isStray: true };
+  if (value === null) return nothing;
+  const where = whereOf(path, placeOf([]));
+  if (isJsonList(value) && value.some(isWholeObject)) {
+    const what = "the objects are in a bare list, which kubectl does not accept";
+    const expected =
+      "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";
+    return { ...nothing, problems: [{ where, what, expected }] };
+  }
+  const fault = explainUnreadDocument(value);
+  if (fault !== undefined) return { ...nothing, fault: { where, fault } };
+  return {
+    ...nothing,
+    lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
+  };
+}
+
+/** In a text without any of these keys, of whatever case, no object can be meant, however broken it is. */
+function mentionsObject(text: string): boolean {
+  return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
+}
+
+function placeIn(text: string, offset: number): TextPlace {
+  const before = text.slice(0, offset).split(/\r\n?|\n/);
+  return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
+}
+
+function whereOf(path: string, { line, column }: TextPlace): string {
+  return `${path}:${String(line)}:${String(column)}`;
+}

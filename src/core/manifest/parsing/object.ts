@@ -1,0 +1,319 @@
+import type { Problem } from "../../base/problem.ts";
+import { suggestKey } from "../../base/spelling.ts";
+import { pathText, quoted } from "../../base/text.ts";
+import { eventsOf, findExclusion } from "../../hooks/annotations.ts";
+import { substitute, type Variables } from "../../inputs/variables/substitution.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../object/json.ts";
+import { groupOf } from "../../object/object-id.ts";
+import { findCiphertext } from "../files/ciphertext.ts";
+import type { Lint, WrittenManifest } from "../manifest.ts";
+import type { TextPlace } from "../yaml/document.ts";
+import { stripManifest } from "./normalization.ts";
+
+/** The objects of one document, and all that is to say about them. */
+export interface ParsedObjects {
+  readonly manifests: readonly WrittenManifest[];
+  readonly lints: readonly Lint[];
+  readonly problems: readonly Problem[];
+}
+
+/** Where a value came from. */
+interface ValueSource {
+  readonly file: string;
+  readonly variables?: Variables | undefined;
+  readonly placeOf: (steps: readonly Step[]) => TextPlace;
+}
+
+const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
+
+/** Whether a document means to be a Kubernetes object: only then it is worth a problem. */
+export function isObjectLike(value: Json): value is JsonObject {
+  return (
+    isJsonObject(value) &&
+    saysWhichObject(value) &&
+    // The build instructions of kustomize are no objects of any server.
+    groupOf(textAt(value, "apiVersion") ?? "") !== "kustomize.config.k8s.io"
+  );
+}
+
+/** One of the three keys is enough; of words that are only near to them, which other formats know too, it takes two. */
+function saysWhichObject(value: JsonObject): boolean {
+  if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
+  const { misspelt } = mendKeys(value);
+  return misspelt.size > 1 || isSameKey(misspelt.get("apiVersion") ?? "", "apiVersion");
+}
+
+/** Reads one object, or the items of a `List`. What is broken is left out of `manifests`. */
+export function parseObject(written: JsonObject, source: ValueSource): ParsedObjects {
+  const { value, misspelt } = mendKeys(written);
+  if (misspelt.size === 0) return parseMended(value, source);
+  const parsed = parseMended(value, {
+    ...source,
+    placeOf: (steps) => source.placeOf(respell(steps, misspelt)),
+  });
+  const problems = [...misspelt].map(([right, near]) => ({
+    where: whereOf(source, [near]),
+    what: `unknown key ${quoted(near)} in a Kubernetes object`,
+    expected: `did you mean "${right}"?`,
+  }));
+  return { ...parsed, problems: [...problems, ...parsed.problems] };
+}
+
+/** The steps as they stand in the text. */
+function respell(steps: readonly Step[], misspelt: ReadonlyMap<string, string>): readonly Step[] {
+  const [first, ...rest] = steps;
+  return first === undefined ? steps : [misspelt.get(String(first)) ?? first, ...rest];
+}
+
+function parseMended(value: JsonObject, source: ValueSource): ParsedObjects {
+  const items = itemsOf(value);
+  if (items === undefined) return parseSubstituted(value, source);
+  if (!isJsonList(items)) {
+    return { ...NOTHING, problems: [problemAt(source, ["items"], "items is not a list")] };
+  }
+  const parsed = items.map((item, index) => parseItem(item, value, below(source, index)));
+  return {
+    manifests: parsed.flatMap((each) => each.manifests),
+    lints: parsed.flatMap((each) => each.lints),
+    problems: parsed.flatMap((each) => each.problems),
+  };
+}
+
+/** The items of a list kind, which is how `kubectl get -o yaml` writes several objects. */
+function itemsOf(value: JsonObject): Json | undefined {
+  const kind = textAt(value, "kind") ?? "";
+  const items = valueAt(value, "items");
+  const isPlainList = kind === "List" && textAt(value, "apiVersion") === "v1";
+  if (isPlainList || (kind.endsWith("List") && isJsonList(items))) return items ?? [];
+  return undefined;
+}
+
+function parseItem(item: Json, list: JsonObject, source: ValueSource): ParsedObjects {
+  if (!isJsonObject(item)) {
+    return { ...NOTHING, problems: [problemAt(source, [], "a list item is not an object")] };
+  }
+  return parseObject(withKindOfList(item, list), source);
+}
+
+/** Items of a `ConfigMapList` may leave out what their list says. */
+function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
+  const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
+  if (kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined) return item;
+  return { ...item, apiVersion: list["apiVersion"] ?? null, kind };
+}
+
+function below(source: ValueSource, index: number): ValueSource {
+  return { ...source, placeOf: (steps) => source.placeOf(["items", index, ...steps]) };
+}
+
+function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjects {
+  if (source.variables === undefined || findExclusion(written) !== undefined) {
+    return parseSingle(written, source);
+  }
+  const { value, faults, isChanged, usesSecret } = substitute(written, source.variables);
+  const problems = faults.map(({ path, ...fault }) => ({ where: whereOf(source, path), ...fault }));
+  if (problems.length > 0) return { ...NOTHING, problems };
+  const parsed = parseSingle(value, source);
+  if (!isChanged) return parsed;
+  const rendering = { generated: [], isSensitive: usesSecret };
+  return { ...parsed, manifests: parsed.manifests.map((each) => ({ ...each, rendering })) };
+}
+
+function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
+  const exclusion = findExclusion(value);
+  if (exclusion !== undefined) {
+    return { ...NOTHING, lints: [{ where: whereOf(source, []), what: exclusion }] };
+  }
+  if (isLocal(value)) {
+    const what = "skipped an object annotated with config.kubernetes.io/local-config";
+    return { ...NOTHING, lints: [{ where: whereOf(source, []), what }] };
+  }
+  const encrypted = findCiphertext(value);
+  if (encrypted !== undefined) {
+    const what = `${pathText(encrypted)} is encrypted with SOPS`;
+    const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
+    return { ...NOTHING, problems: [{ where: whereOf(source, encrypted), what, expected }] };
+  }
+  const stripped = stripManifest(value);
+  const problems = [...findIdentityProblems(value), ...stripped.problems].map(
+    ({ path, what, expected }) => ({ where: whereOf(source, path), what, expected }),
+  );
+  if (problems.length > 0) return { ...NOTHING, problems };
+  const apiVersion = textAt(value, "apiVersion") ?? "";
+  const id = {
+    group: groupOf(apiVersion),
+    kind: textAt(value, "kind") ?? "",
+    namespace: textAt(value, "metadata", "namespace") ?? "",
+    name: textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "",
+  };
+  const place = { file: source.file, ...source.placeOf([]) };
+  return {
+    manifests: [{ id, apiVersion, body: stripped.body, place }],
+    lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(source, path), what })),
+    problems: [],
+  };
+}
+
+/** @see https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md */
+function isLocal(value: JsonObject): boolean {
+  const mark = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
+  return mark === "true";
+}
+
+function problemAt(source: ValueSource, path: readonly Step[], what: string): Problem {
+  return { where: whereOf(source, path), what, expected: "a list of Kubernetes objects" };
+}
+
+function whereOf(source: ValueSource, path: readonly Step[]): string {
+  const { line, column } = source.placeOf(path);
+  return `${source.file}:${String(line)}:${String(column)}`;
+}
+
+/** The keys that say which object a manifest is. */
+const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
+
+/** Keys without their case and dashes: `api_version` is no other word than `apiVersion`. */
+const PLAIN_KEYS: readonly string[] = IDENTITY_KEYS.map(plain);
+
+/** An object with the keys that its author most likely meant. */
+interface MendedObject {
+  readonly value: JsonObject;
+  /** By right key, the one that is written in its place. Empty when all are right or nothing is near. */
+  readonly misspelt: ReadonlyMap<string, string>;
+}
+
+/** Puts `apiVersion`, `kind` and `metadata` right where they are missing and a key of another case or with a slip stands there. */
+function mendKeys(value: JsonObject): MendedObject {
+  const written = Object.keys(value);
+  const misspelt = new Map(
+    IDENTITY_KEYS.filter((right) => !Object.hasOwn(value, right)).flatMap((right) => {
+      const near = written.find((key) => isMeantAs(key, right));
+      return near === undefined ? [] : [[right, near] as const];
+    }),
+  );
+  if (misspelt.size === 0) return { value, misspelt };
+  const meant = new Map([...misspelt].map(([right, near]) => [near, right]));
+  const mended = Object.entries(value).map(([key, own]) => [meant.get(key) ?? key, own] as const);
+  return { value: Object.fromEntries(mended), misspelt };
+}
+
+/** Whether two texts are the same key but for case and dashes. */
+function isSameKey(written: string, right: string): boolean {
+  return plain(written) === plain(right);
+}
+
+/** Slips seldom hit the first letter, and `find:` or `version:` are words of their own. */
+function isMeantAs(written: string, right: string): boolean {
+  const key = plain(written);
+  return key[0] === plain(right)[0] && suggestKey(key, PLAIN_KEYS) === plain(right);
+}
+
+function plain(key: string): string {
+  return key.toLowerCase().replace(/[_-]/g, "");
+}
+
+/** Something wrong at a path of a manifest. */
+interface PathProblem {
+  readonly path: readonly Step[];
+  readonly what: string;
+  readonly expected: string;
+}
+
+interface Field {
+  readonly path: readonly string[];
+  readonly isRequired: boolean;
+  readonly isWellFormed: (text: string) => boolean;
+  readonly form: string;
+}
+
+const FIELDS: readonly Field[] = [
+  {
+    path: ["apiVersion"],
+    isRequired: true,
+    isWellFormed: (text) =>
+      /^(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?\/)?[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(text),
+    form: "an API version such as `v1` or `apps/v1`",
+  },
+  {
+    path: ["kind"],
+    isRequired: true,
+    isWellFormed: (text) => /^[A-Za-z][A-Za-z0-9-]{0,62}$/.test(text),
+    form: "a kind such as `Deployment`",
+  },
+  {
+    path: ["metadata", "name"],
+    isRequired: true,
+    isWellFormed: isPathSegment,
+    form: "a name without `/`, `%` and control characters",
+  },
+  {
+    path: ["metadata", "namespace"],
+    isRequired: false,
+    isWellFormed: (text) => text === "" || isPathSegment(text),
+    form: "the name of a namespace",
+  },
+];
+
+/**
+ * All that is wrong with what says which object a manifest is.
+ *
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#path-segment-names
+ */
+function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
+  const metadata = body["metadata"] ?? {};
+  if (!isJsonObject(metadata)) {
+    return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
+  }
+  const isGenerated = (metadata["generateName"] ?? "") !== "";
+  const fields = FIELDS.flatMap((field) => fieldProblems(field, body));
+  if (!isGenerated) return fields;
+  if (eventsOf(body).length > 0) {
+    const name = metadata["name"] ?? metadata["generateName"] ?? null;
+    return FIELDS.flatMap((field) =>
+      fieldProblems(field, { ...body, metadata: { ...metadata, name } }),
+    );
+  }
+  return [
+    {
+      path: ["metadata", "generateName"],
+      what: "metadata.generateName would create a new object on every apply",
+      expected: "metadata.name",
+    },
+    // A generated name is why there is none.
+    ...fields.filter(({ path }) => path[1] !== "name" || metadata["name"] !== undefined),
+  ];
+}
+
+function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
+  const { path, form } = field;
+  const value = valueAt(body, ...path) ?? null;
+  if (value === null) {
+    if (!field.isRequired) return [];
+    return [
+      {
+        path,
+        what: `${pathText(path)} is missing`,
+        expected: `${form}; if this file is not a manifest, list it in .lockstepignore`,
+      },
+    ];
+  }
+  if (typeof value === "string" && field.isWellFormed(value)) return [];
+  return [{ path, what: `${pathText(path)} ${faultOf(value)}`, expected: form }];
+}
+
+function faultOf(value: Json): string {
+  if (typeof value !== "string") return "is not a string: put it in quotes";
+  return value === "" ? "is empty" : `is invalid: ${quoted(value)}`;
+}
+
+function isPathSegment(text: string): boolean {
+  return text !== "" && text !== "." && text !== ".." && !/[/%\s\p{Cc}\p{Cf}\p{Cs}]/u.test(text);
+}

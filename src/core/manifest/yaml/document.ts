@@ -1,0 +1,62 @@
+import { isMap, isNode, isScalar, isSeq } from "yaml";
+import type { Json, Step } from "../../object/json.ts";
+
+/** A place in a text. Both count from 1. */
+export interface TextPlace {
+  readonly line: number;
+  readonly column: number;
+}
+
+/** What is wrong in a YAML text. Never repeats a value: the text may be a Secret. */
+export interface YamlProblem extends TextPlace {
+  readonly what: string;
+  readonly expected: string;
+  /** The key, when it is written twice in its map and that is all. Not to be shown: it may be a piece of a value. */
+  readonly repeatedKey?: string;
+  /** The value is unambiguous all the same, so a warning is enough. */
+  readonly isHarmless?: boolean;
+}
+
+/** One document of a YAML or JSON text. */
+export interface YamlDocument {
+  /** Null when `isBroken`. Values behind aliases are shared, not copied. */
+  readonly value: Json;
+  /** Whether it is no YAML at all; else `problems` are about what it says. */
+  readonly isBroken: boolean;
+  readonly problems: readonly YamlProblem[];
+  /** Where the key or item at `steps` is written, or the nearest parent that is. */
+  readonly placeOf: (steps: readonly Step[]) => TextPlace;
+}
+
+/**
+ * The offset in the text of the key or item at `steps` below a YAML node, or of the nearest parent
+ * that is written there (a merged key and the inside of an alias are written elsewhere).
+ */
+export function locateNode(root: unknown, steps: readonly Step[]): number {
+  let here = root;
+  let offset = offsetOf(root) ?? 0;
+  for (const step of steps) {
+    const next = childOf(here, step);
+    if (next === undefined) return offset;
+    offset = offsetOf(next.written) ?? offset;
+    here = next.value;
+  }
+  return offset;
+}
+
+function childOf(
+  node: unknown,
+  step: Step,
+): { readonly written: unknown; readonly value: unknown } | undefined {
+  if (isSeq(node) && typeof step === "number") {
+    const item = node.items[step];
+    return item === undefined ? undefined : { written: item, value: item };
+  }
+  if (!isMap(node)) return undefined;
+  const pair = node.items.find(({ key }) => isScalar(key) && key.value === step);
+  return pair === undefined ? undefined : { written: pair.key, value: pair.value };
+}
+
+function offsetOf(node: unknown): number | undefined {
+  return isNode(node) ? node.range?.[0] : undefined;
+}

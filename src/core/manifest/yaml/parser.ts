@@ -1,0 +1,292 @@
+import {
+  Composer,
+  CST,
+  type Document,
+  isCollection,
+  isScalar,
+  LineCounter,
+  Parser,
+  visit,
+} from "yaml";
+import { utf8Size } from "../../base/encoding.ts";
+import type { Step } from "../../object/json.ts";
+import { convertYaml } from "./conversion.ts";
+import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
+import { locateNode, type TextPlace, type YamlDocument, type YamlProblem } from "./document.ts";
+
+/** Levels of maps and lists in each other. */
+const DEPTH_MAX = 256;
+/** What the parser has open beside maps and lists: the document and a scalar, and some more to be sure. */
+const STACK_MAX = DEPTH_MAX + 8;
+/** Words, marks, blanks and line ends of one document. Each takes about a kilobyte while it is read. */
+const PIECES_MAX = 1_000_000;
+/** The API server accepts requests of up to 3 MiB. */
+const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
+/** Syntax errors that are told of one document: the rest often follows from the first. */
+const ERRORS_MAX = 20;
+
+/**
+ * Reads a YAML or JSON text as kubectl does, one document at a time, so that a large file never
+ * stands in memory as a whole. Never throws; what kubectl would quietly read otherwise than the
+ * author means is a problem (duplicate keys, documents after `...`, integers beyond 2^53).
+ *
+ * @param piecesMax - Words, marks, blanks and line ends of the whole text, for a reader whom others wait for.
+ * @param aliasedLengthMax - Characters that the aliases of one document may stand for.
+ * @see https://yaml.org/spec/1.2.2/
+ */
+export function* parseYaml(
+  text: string,
+  piecesMax = Number.POSITIVE_INFINITY,
+  aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
+): Generator<YamlDocument> {
+  const lines = new LineCounter();
+  const composer = new Composer({
+    schema: "failsafe",
+    merge: false,
+    resolveKnownTags: false,
+    // Duplicate keys are found while converting, where `1` and `"1"` are the same key.
+    uniqueKeys: false,
+    logLevel: "silent",
+  });
+  const reading = { text, lines, aliasedLengthMax };
+  const isJson = isJsonStream(text);
+  let count = 0;
+  for (const token of tokensOf(text, { lines, piecesMax })) {
+    if ("what" in token) {
+      yield brokenDocument(token);
+      return;
+    }
+    if (isDeeper(token, DEPTH_MAX)) {
+      yield brokenDocument(tooDeep(placeOf(lines, token.offset)));
+      return;
+    }
+    for (const document of composer.next(token)) {
+      yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
+      count += 1;
+    }
+    if (isForeignDirective(token)) yield brokenDocument(foreignDirective(token, lines));
+  }
+  for (const document of composer.end()) {
+    yield readDocument(document, { ...reading, needsMarker: count > 0 && !isJson });
+    count += 1;
+  }
+  const { errors } = composer.streamInfo();
+  if (count === 0 && errors.length > 0) {
+    yield brokenDocument(...syntaxProblems(errors, lines));
+  }
+}
+
+/**
+ * The documents and what stands between them. What is too large is a problem and the last one; where it grows beyond all
+ * measure that is seen before it is whole, because by then it would fill the memory.
+ */
+function* tokensOf(
+  text: string,
+  { lines, piecesMax }: { readonly lines: LineCounter; readonly piecesMax: number },
+): Generator<CST.Token | YamlProblem, void> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let size = { start: 0, pieces: 0, bytes: 0 };
+  let allPieces = 0;
+  for (const piece of lexAsKubectl(text)) {
+    if (piece === NEXT_JSON_OBJECT) {
+      yield* parser.end();
+      yield* parser.next(CST.DOCUMENT);
+      continue;
+    }
+    const start = parser.stack[0]?.offset ?? 0;
+    if (start !== size.start) size = { start, pieces: 0, bytes: 0 };
+    allPieces += 1;
+    size.pieces += 1;
+    if (piece !== CST.SCALAR && piece !== CST.DOCUMENT) size.bytes += utf8Size(piece);
+    if (size.bytes > DOCUMENT_BYTES_MAX) {
+      yield tooLarge(placeOf(lines, start));
+      return;
+    }
+    if (parser.stack.length > STACK_MAX) {
+      yield tooDeep(placeOf(lines, start));
+      return;
+    }
+    if (size.pieces > PIECES_MAX || allPieces > piecesMax) {
+      yield tooLong(placeOf(lines, start), Math.min(PIECES_MAX, piecesMax));
+      return;
+    }
+    yield* parser.next(piece);
+  }
+  yield* parser.end();
+}
+
+interface Reading {
+  readonly text: string;
+  readonly lines: LineCounter;
+  readonly aliasedLengthMax: number;
+  readonly needsMarker: boolean;
+}
+
+function readDocument(document: Document.Parsed, reading: Reading): YamlDocument {
+  const { lines } = reading;
+  const start = placeOf(lines, document.contents?.range[0] ?? document.range[0]);
+  const errors = document.errors.filter((error) => !isTolerated(error));
+  const [first, ...rest] = syntaxProblems(errors, lines);
+  if (first !== undefined) {
+    const what = explainPastedLine(
+      reading.text.slice(lines.lineStarts[first.line - 1], lines.lineStarts[first.line]),
+    );
+    if (what !== undefined) return brokenDocument({ ...first, what });
+    const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
+    if (opening === undefined) return brokenDocument(first, ...rest);
+    const { line } = placeOf(lines, opening);
+    const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
+    return brokenDocument({ ...first, expected });
+  }
+  const { value, problems } = convertYaml(document.contents, reading.aliasedLengthMax);
+  const isMarked = !reading.needsMarker || document.directives.docStart === true;
+  if (!isMarked && value !== null) return brokenDocument(dropped(start));
+  return {
+    value,
+    isBroken: false,
+    problems: problems.map(({ offset, ...problem }) => ({ ...placeOf(lines, offset), ...problem })),
+    placeOf: (steps: readonly Step[]) =>
+      steps.length === 0 ? start : placeOf(lines, locateNode(document.contents, steps)),
+  };
+}
+
+/** Where the innermost quotes or brackets around an offset open. If they are never closed, the error shows only later. */
+function findOpening(document: Document.Parsed, offset: number): number | undefined {
+  let opening: number | undefined;
+  visit(document, {
+    Node(_, node) {
+      const isQuoted = isScalar(node) && node.type?.startsWith("QUOTE") === true;
+      if (!isQuoted && !(isCollection(node) && node.flow === true)) return;
+      const [start = offset, end = offset] = node.range ?? [];
+      if (start < offset && offset <= end) opening = start;
+    },
+  });
+  return opening;
+}
+
+function brokenDocument(...problems: readonly YamlProblem[]): YamlDocument {
+  const { line, column } = problems[0] ?? { line: 1, column: 1 };
+  return { value: null, isBroken: true, problems, placeOf: () => ({ line, column }) };
+}
+
+function placeOf(lines: LineCounter, offset: number): TextPlace {
+  const { line, col } = lines.linePos(offset);
+  return { line: Math.max(line, 1), column: Math.max(col, 1) };
+}
+
+function syntaxProblems(
+  errors: readonly { readonly code: string; readonly pos: readonly [number, number] }[],
+  lines: LineCounter,
+): readonly YamlProblem[] {
+  return errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
+    ...placeOf(lines, pos[0]),
+    what: syntaxText(code),
+    expected: "YAML or JSON as kubectl reads it",
+  }));
+}
+
+function dropped(start: TextPlace): YamlProblem {
+  return {
+    ...start,
+    what: "a document after `...`, which kubectl drops",
+    expected: "`---` on a line of its own before each document",
+  };
+}
+
+function tooDeep(start: TextPlace): YamlProblem {
+  return {
+    ...start,
+    what: "the document is nested too deeply",
+    expected: `at most ${String(DEPTH_MAX)} levels`,
+  };
+}
+
+function tooLarge(start: TextPlace): YamlProblem {
+  return {
+    ...start,
+    what: "the document is larger than 4 MiB",
+    expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
+  };
+}
+
+function tooLong(start: TextPlace, piecesMax: number): YamlProblem {
+  return {
+    ...start,
+    what: "the document is too long",
+    expected: `at most ${String(piecesMax)} YAML tokens`,
+  };
+}
+
+/** A directive is harmless when it names a version of YAML: both are read the same way here. */
+function isForeignDirective(token: CST.Token): boolean {
+  return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
+}
+
+function foreignDirective(token: CST.Token, lines: LineCounter): YamlProblem {
+  return {
+    ...placeOf(lines, token.offset),
+    what: "unsupported YAML directive",
+    expected: "no line that begins with `%` before a document",
+  };
+}
+
+/** Whether maps and lists stand deeper in each other than `max`. Itself not recursive: the text may be an attack. */
+function isDeeper(token: CST.Token, max: number): boolean {
+  let level: readonly CST.Token[] = [token];
+  for (let depth = 0; level.length > 0; depth += 1) {
+    if (depth > max) return true;
+    level = level.flatMap(childrenOf);
+  }
+  return false;
+}
+
+function childrenOf(token: CST.Token): readonly CST.Token[] {
+  if (token.type === "document") return token.value === undefined ? [] : [token.value];
+  if (!("items" in token)) return [];
+  return token.items.flatMap((item) =>
+    [item.key, item.value].filter((child) => child !== undefined && child !== null),
+  );
+}
+
+/**
+ * The YAML package's error codes in words. Its own messages repeat pieces of the text, which may
+ * be a Secret's.
+ */
+const TEXTS: ReadonlyMap<string, string> = new Map([
+  ["ALIAS_PROPS", "an alias with an anchor or a tag"],
+  ["BAD_ALIAS", "an alias without a usable name"],
+  ["BAD_COLLECTION_TYPE", "a tag that does not fit its map or list"],
+  ["BAD_DIRECTIVE", "invalid directive"],
+  ["BAD_DQ_ESCAPE", "an unknown escape in a double-quoted string"],
+  ["BAD_INDENT", "wrong indentation"],
+  ["BAD_PROP_ORDER", "an anchor or tag in the wrong place"],
+  ["BAD_SCALAR_START", "an unquoted value starts with a reserved character"],
+  ["BLOCK_AS_IMPLICIT_KEY", "a nested map or list must start on its own line"],
+  ["BLOCK_IN_FLOW", "an indented map or list inside brackets"],
+  ["KEY_OVER_1024_CHARS", "a key longer than 1,024 characters"],
+  ["MISSING_CHAR", "a missing quote, bracket, comma, colon or space"],
+  ["MULTILINE_IMPLICIT_KEY", "a key spans several lines"],
+  ["MULTIPLE_ANCHORS", "two anchors on one value"],
+  ["MULTIPLE_TAGS", "two tags on one value"],
+  ["TAB_AS_INDENT", "a tab used for indentation"],
+  ["UNEXPECTED_TOKEN", "unexpected token"],
+]);
+
+/** What a syntax error of the YAML package is about, in words of ours. */
+function syntaxText(code: string): string {
+  return `not valid YAML: ${TEXTS.get(code) ?? "syntax error"}`;
+}
+
+/** What text copied from a web page or chat often brings along. The parser's own error does not name these. */
+const PASTED: readonly (readonly [RegExp, string])[] = [
+  [/^```/, "a Markdown code fence"],
+  [/^\s*\/\//, "a // comment"],
+  [/(?:^ *|[:-])\u00A0/, "a non-breaking space"],
+];
+
+/** A plainer cause of a syntax error on this line, if there is one. */
+function explainPastedLine(line: string): string | undefined {
+  const cause = PASTED.find(([pattern]) => pattern.test(line))?.[1];
+  return cause === undefined ? undefined : `not valid YAML: ${cause}`;
+}

@@ -1,0 +1,148 @@
+import { Scalar } from "yaml";
+
+/** What a scalar without quotes means to kubectl. */
+export type PlainScalar =
+  | { readonly kind: "null" }
+  | { readonly kind: "boolean"; readonly value: boolean }
+  | { readonly kind: "integer"; readonly value: number }
+  | { readonly kind: "float"; readonly value: number }
+  | { readonly kind: "text"; readonly value: string }
+  /** A value that JSON or a double cannot hold. */
+  | {
+      readonly kind: "refused";
+      readonly what: string;
+      readonly expected: string;
+      readonly rounded?: number;
+    };
+
+const NULLS: ReadonlySet<string> = new Set(["", "~", "null", "Null", "NULL"]);
+const TRUES: ReadonlySet<string> = new Set("y Y yes Yes YES on On ON true True TRUE".split(" "));
+const FALSES: ReadonlySet<string> = new Set(
+  "n N no No NO off Off OFF false False FALSE".split(" "),
+);
+
+const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
+const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)|(0|[1-9][0-9]*))$/;
+const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
+/** 64-bit values are the widest that kubectl reads in another base than ten. */
+const WIDEST = 2n ** 64n;
+const EXACT = 2n ** 53n;
+
+/**
+ * Reads a scalar without quotes as kubectl does: YAML 1.1's words and octals, 1.2's `0o`, and no
+ * sexagesimals or dates (they stay text). Measured against kubectl, not derived from a specification.
+ *
+ * @see https://yaml.org/type/bool.html for the words
+ */
+export function parseScalar(text: string): PlainScalar {
+  if (NULLS.has(text)) return { kind: "null" };
+  if (TRUES.has(text)) return { kind: "boolean", value: true };
+  if (FALSES.has(text)) return { kind: "boolean", value: false };
+  if (NOT_FINITE.test(text)) {
+    return {
+      kind: "refused",
+      what: "infinity and NaN cannot be represented in JSON",
+      expected: "a finite number, or quotes around the text",
+    };
+  }
+  return /^[-+.0-9]/.test(text) ? numberOrText(text) : { kind: "text", value: text };
+}
+
+function numberOrText(text: string): PlainScalar {
+  // kubectl drops every underscore of a number, but after a leading point only those between digits.
+  const isStrict = text.startsWith(".") && /(?<![0-9])_|_(?![0-9])/.test(text);
+  const bare = isStrict ? text : text.replaceAll("_", "");
+  const integer = integerOf(bare);
+  if (integer !== undefined) return integer;
+  const float = FLOAT.test(bare) ? Number(bare) : Number.NaN;
+  if (!Number.isFinite(float)) return { kind: "text", value: text };
+  // Digits alone are an integer to a person, also where kubectl falls back to a float: `08`, 30 digits.
+  return /^[-+]?[0-9]+$/.test(bare) ? exactInteger(BigInt(bare.replace("+", ""))) : numberOf(float);
+}
+
+function integerOf(bare: string): PlainScalar | undefined {
+  const [, sign, prefixed, oldOctal, decimal] = INTEGER.exec(bare) ?? [];
+  if (sign === undefined) return undefined;
+  const digits = prefixed ?? decimal ?? `0o${oldOctal ?? "0"}`;
+  const size = BigInt(digits.toLowerCase());
+  if (prefixed !== undefined && size >= WIDEST) return undefined;
+  return exactInteger(sign === "-" ? -size : size);
+}
+
+function exactInteger(value: bigint): PlainScalar {
+  if (value <= EXACT && value >= -EXACT) return { kind: "integer", value: Number(value) };
+  return {
+    kind: "refused",
+    rounded: Number(value),
+    what: "the integer is beyond 2^53 and would lose digits",
+    expected: "a smaller integer, or quotes around it if the field is a string",
+  };
+}
+
+function numberOf(float: number): PlainScalar {
+  // Adding zero turns -0 into 0, which is what reaches the server.
+  return { kind: "float", value: float + 0 };
+}
+
+const STANDARD_TAG = "tag:yaml.org,2002:";
+
+/** What a scalar means to kubectl: its tag decides, then its quotes, then its text. */
+export function parseTaggedScalar(scalar: Scalar): PlainScalar {
+  const text = typeof scalar.value === "string" ? scalar.value : "";
+  switch (scalar.tag) {
+    case undefined:
+      return scalar.type === Scalar.PLAIN ? parseScalar(text) : { kind: "text", value: text };
+    case "!":
+    case `${STANDARD_TAG}str`:
+      return { kind: "text", value: text };
+    case `${STANDARD_TAG}int`:
+      return demanded(parseScalar(text), { tag: "!!int", kinds: ["integer"] });
+    case `${STANDARD_TAG}float`:
+      return demanded(parseScalar(text), { tag: "!!float", kinds: ["float", "integer"] });
+    case `${STANDARD_TAG}bool`:
+      return demanded(parseScalar(text), { tag: "!!bool", kinds: ["boolean"] });
+    case `${STANDARD_TAG}null`:
+      return demanded(parseScalar(text), { tag: "!!null", kinds: ["null"] });
+    default:
+      return { kind: "refused", ...unknownTag() };
+  }
+}
+
+function demanded(
+  scalar: PlainScalar,
+  want: { readonly tag: string; readonly kinds: readonly PlainScalar["kind"][] },
+): PlainScalar {
+  if (scalar.kind === "refused" || want.kinds.includes(scalar.kind)) return scalar;
+  return {
+    kind: "refused",
+    what: `the value does not match its tag ${want.tag}`,
+    expected: `a value that is ${want.tag}, or no tag`,
+  };
+}
+
+/** What is told of a tag that is none of YAML's own. It is not repeated: a password that begins with `!` is read as one. */
+export function unknownTag(): { readonly what: string; readonly expected: string } {
+  return {
+    what: "unknown YAML tag",
+    expected: "a value without a tag, or quotes around a value that begins with `!`",
+  };
+}
+
+/** A scalar as the key of a JSON object, or `undefined` when it has no exact text. */
+export function keyText(scalar: PlainScalar): string | undefined {
+  switch (scalar.kind) {
+    case "text":
+      return scalar.value;
+    case "boolean":
+    case "integer":
+      return String(scalar.value);
+    case "float":
+      // kubectl rewrites a float in single precision: only what it would leave alone is taken.
+      return /^-?(?:0|[1-9]\d{0,2})\.\d{0,2}[1-9]$/.test(String(scalar.value))
+        ? String(scalar.value)
+        : undefined;
+    case "null":
+    case "refused":
+      return undefined;
+  }
+}

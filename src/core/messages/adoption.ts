@@ -1,0 +1,60 @@
+import type { UnadoptedReason } from "../adopt/adoption.ts";
+import { countText } from "../base/text.ts";
+import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
+import { readablePath } from "../object/pointer.ts";
+import { valueText } from "./drift.ts";
+import type { Naming } from "./objects.ts";
+
+/** Why a live value is not written into Git, and what a person can do, in one sentence without its end. */
+export function explainUnadopted(reason: UnadoptedReason): string {
+  return SENTENCES[reason];
+}
+
+const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
+  secret: "values of Secrets are never written into Git",
+  rights:
+    "RBAC and admission webhooks control access and are excluded by default: set reports.pullRequest.includeRights, or run lockstep adopt --include-rights",
+  kustomize:
+    "kustomize builds this object: change the base, the overlay or the patch that sets the value",
+  rendered:
+    "a chart or variables produce this object: change the values, the variable or the template",
+  encrypted:
+    "the object holds secret values: edit its file with sops, or change the Secret that provides them",
+  "missing-object":
+    "the object was deleted from the cluster: delete its manifest to adopt the deletion",
+  ownership: "the value matches Git; only field ownership differs",
+  "control-key": "the field is set by Lockstep or the API server and is never adopted",
+  "no-manifest": "the file no longer contains this object's manifest",
+  "no-file": "its file is missing, is a symbolic link, or is not editable text",
+  already: "the file already has this value: commit and push it",
+  "git-moved": "the value in the file has changed since it was compared with the cluster",
+  "not-in-file": "the file does not set it, so there is nothing to remove",
+  "shared-anchor":
+    "the value shares a YAML anchor with other fields, which would change too: edit it by hand",
+  merged:
+    "the value comes from a YAML merge key (<<) and cannot be removed in just one place: edit it by hand",
+  tagged: "a YAML tag (such as !!str) fixes the value's type: edit it by hand",
+  "unclear-path": "the field path cannot be resolved in the file: edit it by hand",
+  "too-large": "the value or the file is too large or complex: edit it by hand, or split the file",
+  "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
+};
+
+/** What an open pull request of ours offers, and where. */
+export function explainPullRequest({ number, url, offered, base }: PullRequestStatus): string {
+  const changes = countText(offered, "change");
+  if (base !== undefined) {
+    return `pull request ${number} proposes ${changes} to ${base}, which is not the synced branch; Lockstep will not update it or open another until it is retargeted, merged or closed: ${url}`;
+  }
+  return `pull request ${number} proposes adopting ${changes} into Git: ${url}`;
+}
+
+/** What people declined, and what makes it be offered again. */
+export function explainDeclined(
+  { id, path, live, manager, pullRequest, until }: DeclinedStatus,
+  name: Naming,
+): string {
+  const value = live === null ? "removed" : valueText(live);
+  const who = manager === "" ? "" : ` by ${manager}`;
+  const later = until === undefined ? "" : `, or the same change is made after ${until}`;
+  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is proposed again if the pull request is reopened, or the value changes${later}`;
+}

@@ -1,0 +1,194 @@
+import { countText } from "../base/text.ts";
+import { isSetByAgent } from "../documents/drift-entries.ts";
+import type { RedactedValue } from "../documents/redaction.ts";
+import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
+import { readablePath } from "../object/pointer.ts";
+
+/** Actions of a drift in words; another one stands for itself. */
+const DONE: ReadonlyMap<string, string> = new Map([
+  ["reverted", "reverted"],
+  ["observed", "left unchanged"],
+  ["ignored", "ignored by a rule"],
+  ["skipped", "left unchanged (skipped)"],
+  ["contested", "reverted repeatedly; another client keeps changing it"],
+  ["failed", "the revert failed"],
+  ["open", "not reverted yet"],
+]);
+
+/** What was done about a drift, in words: `reverted`, `left unchanged (mode create-only)`. */
+export function explainAction({
+  action,
+  mode,
+  rollsPods,
+  rule,
+}: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
+  const done = DONE.get(action) ?? action;
+  if (rollsPods === true) return `${done}, which restarted its pods`;
+  if (rule !== undefined) return `${done} (${rule})`;
+  return mode === undefined ? done : `${done} (mode ${mode})`;
+}
+
+/** Who did what, in words: `kubectl-edit changed spec.replicas from 3 to 5`. */
+export function explainChange(drift: DriftStatus): string {
+  const path = readablePath(drift.path);
+  const who = nameWriter(drift);
+  switch (drift.class) {
+    case "changed":
+      return `${who} changed ${path} from ${valueText(drift.desired)} to ${valueText(drift.live)}`;
+    case "added":
+      return `${who} added ${path}: ${valueText(drift.live)}`;
+    case "removed":
+      return `${who} removed ${path} (${setterOf(drift)} ${valueText(drift.desired)})`;
+    case "missing":
+      return `${who} deleted it`;
+    case "coowned":
+      return `${ownerOf(drift)} owns ${placeOf(drift)} too`;
+    case "legacy":
+      return drift.manager === "" && path === ""
+        ? `${who} removed Lockstep's field ownership`
+        : `${ownerOf(drift)} still owns ${placeOf(drift)} from an earlier write`;
+    default:
+      return `${drift.class} ${path} by ${who}`;
+  }
+}
+
+/** The agent's own labels stand in no manifest. */
+function setterOf({ path }: DriftStatus): string {
+  return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
+}
+
+/** The place that holds it all may be the object itself. */
+function placeOf({ path }: DriftStatus): string {
+  return path === "" ? "some of its fields" : readablePath(path);
+}
+
+/** Whose entry it is, whoever wrote what is in it. */
+function ownerOf(drift: DriftStatus): string {
+  return nameWriter({ ...drift, attribution: "recorded" });
+}
+
+/**
+ * How certain the name of a drift is, in words. `managedFields` is evidence and no proof: whoever may write an object may write
+ * what its entries say.
+ *
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
+ */
+export function explainCertainty(drift: DriftStatus): string {
+  switch (drift.attribution) {
+    case "recorded":
+      return `recorded: ${recordOf(drift)}`;
+    case "shared":
+      return "shared: several field managers own the field, and which one set it first is unknown";
+    default:
+      return `unknown: ${ignoranceOf(drift)}`;
+  }
+}
+
+function recordOf({ class: kind, operation }: DriftStatus): string {
+  if (kind === "coowned" || kind === "legacy") {
+    return "this manager owns the field in managedFields, but may not have set the value";
+  }
+  if (kind === "removed") {
+    return "the agent observed this manager's write removing the field; manager names can be forged";
+  }
+  return operation === "Apply"
+    ? "the agent observed this manager's write setting the value; manager names can be forged"
+    : "managedFields records this manager as the last to change the value; manager names can be forged";
+}
+
+function ignoranceOf({ class: kind, manager, operation }: DriftStatus): string {
+  if (manager !== "" && operation === "Apply") {
+    return `${manager} applies this value, but another client may have set it first`;
+  }
+  if (manager !== "") return `the server merged the entries of several managers into ${manager}`;
+  if (kind === "missing") return "the cluster does not record who deletes an object";
+  if (kind === "removed") return "managedFields does not record who removes a field";
+  if (kind === "legacy") return "the cluster does not record who resets or strips managedFields";
+  return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
+}
+
+/** Who did what in words without values, for texts that more people may read than the report: `kubectl-edit changed spec.replicas`. */
+export function explainEdit(drift: DriftStatus): string {
+  const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
+  if (kind !== "changed" && kind !== "added" && kind !== "removed") return explainChange(drift);
+  const isNamed = manager !== "" && attribution !== "unknown";
+  const who = isNamed ? [manager, ...sharedWith].join(" or ") : "somebody";
+  return `${who} ${kind} ${readablePath(path)}`;
+}
+
+/** Who took what, how often, and how it goes on: `k9s and kubectl changed spec.replicas 7 times: further reverts are rate-limited`. */
+export function explainFight(
+  fight: Pick<
+    FightStatus,
+    "path" | "managers" | "count" | "contested" | "stopped" | "state" | "left"
+  >,
+): string {
+  const who = fight.managers.join(" and ") || "somebody";
+  const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
+  return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainPace(fight)}`;
+}
+
+/** How reverts of it go on. */
+export function explainPace(
+  fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
+): string {
+  switch (fight.state ?? stateOf(fight)) {
+    case "in-budget":
+      return "reverted each time, within the budget";
+    case "contested":
+      return "further reverts are rate-limited";
+    case "stopped":
+      return "reverts are paused until the changes stop";
+    case "quiet":
+      return "contested earlier, unchanged since";
+    case "again":
+      return "contested earlier, since then reverted within the budget";
+    case "left":
+      return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
+    case "calm":
+      return "not contested now";
+  }
+}
+
+/** Of what an earlier version wrote. */
+function stateOf({
+  contested,
+  stopped,
+}: Pick<FightStatus, "contested" | "stopped">): "calm" | "contested" | "stopped" {
+  if (stopped === true) return "stopped";
+  return contested ? "contested" : "calm";
+}
+
+/** Paths named in one sentence. */
+const PATHS_MAX = 5;
+
+/** What becomes of paths that are given up; empty when there are none. */
+export function explainReleases({ releases = [] }: Pick<ObjectStatus, "releases">): string {
+  if (releases.length === 0) return "";
+  const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
+  const more = releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
+  return `${named}${more} released to other field managers`;
+}
+
+/** Who wrote a drifted value, for a sentence: `kubectl-edit`, `kubectl-edit (or k9s)`, `somebody`. */
+export function nameWriter(
+  drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
+): string {
+  const { manager, attribution, sharedWith = [] } = drift;
+  if (manager === "") return "somebody";
+  const others = sharedWith.join(", ");
+  if (attribution === "unknown") {
+    return `somebody (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
+  }
+  return others === "" ? manager : `${manager} (or ${others})`;
+}
+
+/** Characters of a value that are shown. */
+const LENGTH_MAX = 60;
+
+/** A value in a sentence, as JSON and cut when it is long. */
+export function valueText(value: RedactedValue): string {
+  const text = JSON.stringify(value);
+  const characters = Array.from(text);
+  return characters.length <= LENGTH_MAX ? text : `${characters.slice(0, LENGTH_MAX).join("")}…`;
+}

@@ -1,0 +1,129 @@
+import type { ClusterErrorCode, SourceErrorCode } from "../base/errors.ts";
+import type { Problem } from "../base/problem.ts";
+import { countText, shortCommit } from "../base/text.ts";
+import type { LeftOutStatus, RefusalStatus } from "../documents/status-document.ts";
+import type { Lint } from "../manifest/manifest.ts";
+
+/** A problem in one line that editors can follow: `shop/web.yaml:12:5: what; expected …`. */
+export function describeProblem({ where, what, expected }: Problem): string {
+  return `${where === "" ? "" : `${where}: `}${what}${hint(expected)}`;
+}
+
+function hint(expected: string): string {
+  if (expected === "") return "";
+  // A suggestion is a question, not a thing.
+  return expected.startsWith("did you mean") ? `; ${expected}` : `; expected ${expected}`;
+}
+
+/** What a person can do about a refusal; empty where that differs from case to case, so that the message says it. */
+const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
+  conflict: "another client wrote at the same time; will retry",
+  throttled: "will retry after a delay",
+  unreachable: "check the address and the network; will retry",
+  "timed-out": "check the address and the network; will retry",
+  "unknown-kind": "install the CRD of this kind or add it to the repository",
+  "missing-namespace": "add the Namespace to the repository or create it",
+  terminating: "will retry when the deletion completes",
+  "webhook-failed": "check the webhook's Service; will retry",
+  unauthorized: "renew the credentials, or configure different ones",
+  "no-cluster": "",
+  "not-ours": "",
+  forbidden: "grant the account this permission",
+  invalid: "correct the manifest",
+  immutable: "restore the old value in Git or delete the object",
+  "too-large": "reduce its size",
+  quota: "raise the quota or reduce usage; will retry",
+  "not-found": "",
+  "no-such-branch": "check source.branch in the configuration, or --ref",
+  "no-such-tag": "push the tag, or correct source.tag or source.semver",
+  "host-key-rejected": "",
+  "unverified-commit": "push a commit signed by a trusted key",
+  "cannot-verify": "",
+  "program-missing": "",
+  unsupported: "",
+  "lost-commit": "push that commit again or sync a newer one",
+  "lost-race": "will retry",
+  "push-refused": "",
+  "no-signature": "",
+  "no-work-folder": "set agent.workDir to a writable directory",
+};
+
+/** A refusal in one sentence: what, its code, and what to do. */
+export function describeRefusal({ id, code, message }: RefusalStatus): string {
+  const what = message.replace(/[.\s]+$/, "");
+  const whole = id === "" || names(what, id) ? what : `${id}: ${what}`;
+  const advice = isKnown(code) ? ADVICE[code] : "";
+  return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
+}
+
+/** The text names the object already, and not only one whose id begins like it. */
+function names(text: string, id: string): boolean {
+  const parts = text.split(id).slice(1);
+  return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
+}
+
+function isKnown(code: string): code is keyof typeof ADVICE {
+  return Object.hasOwn(ADVICE, code);
+}
+
+/** What follows from a commit that live objects name and the repository does not give out, and what to do. */
+export function explainLostCommit(commit: string, answer: "unreachable" | "lost"): string {
+  const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
+  switch (answer) {
+    case "unreachable":
+      return `${what} cannot be read: these objects are held until the repository is reachable`;
+    case "lost":
+      return `${what} is no longer in the repository: drift on these objects cannot be distinguished from changes in Git, so they are reapplied; push that commit again to have the drift reported`;
+  }
+}
+
+/** Kinds that are named; a narrow service account may list few of a hundred. */
+const NAMED_MAX = 5;
+
+/** What follows from kinds that may have members and that nobody lets us list; empty where there are none. */
+export function explainUnlistable(kinds: Iterable<string>): readonly Lint[] {
+  const all = [...kinds].toSorted();
+  if (all.length === 0) return [];
+  const more = all.length - NAMED_MAX;
+  const named = [...all.slice(0, NAMED_MAX), ...(more > 0 ? [countText(more, "more kind")] : [])];
+  const what = `cannot be listed (permission denied): objects of ${all.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
+  return [{ where: "cluster", what: `${named.join(", ")} ${what}` }];
+}
+
+type Thing = "file" | "folder";
+
+/** Why something that a person named cannot be read, from the code that the system gave; `undefined` for a code without words. */
+export function explainUnreadable(code: unknown, thing: Thing): string | undefined {
+  switch (code) {
+    case "ENOENT":
+    case "ENOTDIR":
+      return explainMissing(thing);
+    case "EISDIR":
+      return "it is a folder";
+    case "EACCES":
+      return "permission denied";
+    default:
+      return undefined;
+  }
+}
+
+export function explainMissing(thing: Thing): string {
+  return `there is no such ${thing}`;
+}
+
+/** Files named in a line for people. */
+const LEFT_OUT_NAMED_MAX = 5;
+
+/** `2 files skipped: a.cue (not read: …), b.yaml (no Kubernetes objects)`, and what follows for pruning. */
+export function explainLeftOut({ count, files }: LeftOutStatus): string {
+  const named = files.slice(0, LEFT_OUT_NAMED_MAX);
+  const names = named.map(({ where, fault }) =>
+    fault === null ? `${where} (no Kubernetes objects)` : `${where} (not read: ${fault})`,
+  );
+  const rest = count - named.length;
+  const list = [...names, ...(rest > 0 ? [`and ${rest} more`] : [])].join(", ");
+  const advice = files.some(({ fault }) => fault !== null)
+    ? "; pruning is held until unread files are fixed or listed in .lockstepignore"
+    : "";
+  return `${countText(count, "file")} skipped: ${list}${advice}`;
+}

@@ -1,0 +1,80 @@
+import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
+
+/** An id as people read it. */
+export type Naming = (id: string) => string;
+
+/**
+ * Names the objects of a status without the API group (`Kibana/elastic/kb`), except for kinds that occur in more than
+ * one group.
+ */
+export function nameObjects(stack: StackStatus): Naming {
+  const groups = new Map<string, Set<string>>();
+  for (const id of idsOf(stack)) {
+    const { kind, group } = partsOf(id);
+    groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
+  }
+  return (id) => {
+    const { kind, rest } = partsOf(id);
+    return (groups.get(kind)?.size ?? 0) > 1 ? id : kind + rest;
+  };
+}
+
+function idsOf(stack: StackStatus): readonly string[] {
+  return [
+    ...stack.objects.flatMap(({ id, blockers }) => [id, ...blockers.map(({ to }) => to)]),
+    ...stack.drift.map(({ id }) => id),
+    ...stack.orphans.map(({ id }) => id),
+    ...stack.refusals.map(({ id }) => id),
+    ...stack.cycles.flat(),
+  ];
+}
+
+function partsOf(id: string): {
+  readonly kind: string;
+  readonly group: string;
+  readonly rest: string;
+} {
+  const slash = id.indexOf("/");
+  const key = slash < 0 ? id : id.slice(0, slash);
+  const dot = key.indexOf(".");
+  return {
+    kind: dot < 0 ? key : key.slice(0, dot),
+    group: dot < 0 ? "" : key.slice(dot + 1),
+    rest: slash < 0 ? "" : id.slice(slash),
+  };
+}
+
+/** Versions in words: one when Git and the cluster agree, else both; empty when the object has none. */
+export function describeVersion({ declared, running }: ObjectStatus["version"]): string {
+  const runs = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
+  if (declared === null) return runs;
+  if (runs === "") return `Git says ${declared}`;
+  return running.every((version) => version === declared)
+    ? declared
+    : `${runs}, Git says ${declared}`;
+}
+
+/** The display name of each phase. JSON output and metric labels use the keys. */
+export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
+  Pending: "Pending",
+  DelayingChanges: "Held",
+  ApplyingChanges: "Rolling out",
+  Ready: "Ready",
+  Stalled: "Stalled",
+  Done: "Done",
+  Skipped: "Skipped",
+  Pruning: "Pruning",
+};
+
+/** Objects by tier, lowest first. */
+export function groupByTier(
+  objects: readonly ObjectStatus[],
+): readonly (readonly [tier: number, members: readonly ObjectStatus[]])[] {
+  const tiers = new Map<number, ObjectStatus[]>();
+  for (const object of objects) {
+    const members = tiers.get(object.tier);
+    if (members === undefined) tiers.set(object.tier, [object]);
+    else members.push(object);
+  }
+  return [...tiers].toSorted(([a], [b]) => a - b);
+}

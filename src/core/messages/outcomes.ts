@@ -1,0 +1,94 @@
+import { countText } from "../base/text.ts";
+import { parseTime } from "../base/time.ts";
+import type {
+  DriftStatus,
+  ObjectStatus,
+  OrphanStatus,
+  RestartStatus,
+  SkipStatus,
+  StackStatus,
+} from "../documents/status-document.ts";
+import { explainHeld } from "./blockers.ts";
+import { describeRefusal } from "./errors.ts";
+import { nameObjects } from "./objects.ts";
+
+/** What is done about a difference that is there now, or why nothing is, in words. */
+export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
+  const object = stack.objects.find(({ id }) => id === drift.id);
+  switch (drift.action) {
+    case "reverted":
+      return stack.suspended === undefined
+        ? "the next sync reverts it"
+        : "it is reverted when the stack is resumed";
+    case "contested":
+      return "the next sync reverts it, with increasing delay: another client keeps changing it";
+    case "skipped":
+      return `not reverted: ${object?.skip === undefined ? "the object is skipped" : explainSkip(object.skip)}`;
+    case "ignored":
+      return drift.rule === undefined
+        ? "not reverted: a rule allows this field manager"
+        : `not reverted: ignored by a rule (${drift.rule})`;
+    case "observed":
+      return `not reverted: ${reasonOf(drift)}`;
+    default:
+      return `not reverted yet: ${obstacleOf(drift, { stack, object })}`;
+  }
+}
+
+/** Why nobody takes back what is only looked at. */
+function reasonOf({ class: kind, manager, mode }: DriftStatus): string {
+  if (mode !== undefined) return `mode ${mode}`;
+  if (kind === "coowned") {
+    return "the value matches Git; Lockstep takes over the field when it is removed from Git";
+  }
+  if (kind === "legacy") return "the value matches Git; the next apply takes over the field";
+  if (manager === "ancient-changes") {
+    return "this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway";
+  }
+  return "its field manager used another API version, or this stack does not manage the object";
+}
+
+function obstacleOf(
+  { id }: DriftStatus,
+  at: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
+): string {
+  const refusal = at.stack.refusals.find((each) => each.id === id);
+  if (refusal !== undefined) return describeRefusal(refusal);
+  const [blocker] = at.object?.blockers ?? [];
+  return blocker === undefined
+    ? "it waits for another write of the same sync"
+    : explainHeld(blocker, nameObjects(at.stack));
+}
+
+/** What becomes of a member that Git no longer has, after its name: `no longer in Git, kept: pruning is off`. */
+export function explainOrphan(
+  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
+  tense: "done" | "planned" = "done",
+): string {
+  const why = hook === true ? "finished hook" : "no longer in Git";
+  switch (action) {
+    case "prune":
+      if (reason.startsWith("it is being deleted")) return `${why}, ${reason}`;
+      return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
+    case "hold":
+      return `${why}, not deleted yet: ${reason}`;
+    default:
+      return `${why}, kept: ${reason}`;
+  }
+}
+
+/** What a changed Secret or ConfigMap came to: `restarted 2 consumers because Secret/shop/db changed`. */
+export function explainRestart({ source, consumers }: RestartStatus): string {
+  return `restarted ${countText(consumers.length, "consumer")} because ${source} changed`;
+}
+
+/** A skip in words: `no changes are applied until 2030-01-31T18:00:00Z (label …, set by kubectl-label)`. What is no time ends nothing. */
+export function explainSkip({
+  label,
+  by,
+  until,
+}: Pick<SkipStatus, "label" | "by" | "until">): string {
+  const who = by === "" ? "" : `, set by ${by}`;
+  const end = parseTime(until) === undefined ? "" : ` until ${until}`;
+  return `no changes are applied${end} (label ${label}${who})`;
+}

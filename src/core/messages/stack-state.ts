@@ -1,0 +1,153 @@
+import { countText, shortCommit } from "../base/text.ts";
+import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { isOff, isOpen, isSettled, isTipRefused } from "../documents/status-predicates.ts";
+import { nameObjects } from "./objects.ts";
+
+/** A sentence and whether it is good news. */
+export interface StateInWords {
+  readonly text: string;
+  readonly tone: "good" | "bad" | "wait";
+}
+
+/** The state of a stack in one sentence, without its name: the worst first. */
+export function describeState(stack: StackStatus): StateInWords {
+  return (
+    findWholeRefusal(stack) ??
+    findSuspension(stack) ??
+    findRefusedTip(stack) ??
+    findStall(stack) ??
+    findRefusedPart(stack) ??
+    withMode(summarizeProgress(stack), stack)
+  );
+}
+
+function findWholeRefusal({ refusals, revision }: StackStatus): StateInWords | undefined {
+  const codes = new Set(refusals.filter(({ id }) => id === "").map(({ code }) => code));
+  if (codes.size === 0) return undefined;
+  const last = revision === "" ? "" : `; the active revision is ${shortCommit(revision)}`;
+  return {
+    text: `a request to the cluster, repository or forge failed (${[...codes].join(", ")})${last}`,
+    tone: "bad",
+  };
+}
+
+function findSuspension({ suspended, revision }: StackStatus): StateInWords | undefined {
+  if (suspended === undefined) return undefined;
+  const { reason, until } = suspended;
+  const why = reason === "" ? "" : `: ${reason}`;
+  const end = until === "" ? "until resumed" : `until ${until}`;
+  return {
+    text: `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`,
+    tone: "wait",
+  };
+}
+
+function findRefusedTip(stack: StackStatus): StateInWords | undefined {
+  const { problems, revision, tip } = stack;
+  if (!isTipRefused(stack)) return undefined;
+  const count = countText(problems.length, "validation error");
+  // Nothing was looked at: what was typed is wrong.
+  if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
+  const rest =
+    revision === ""
+      ? "no active revision yet"
+      : `the active revision is still ${shortCommit(revision)}`;
+  return { text: `${shortCommit(tip)} is not applied, it has ${count}; ${rest}`, tone: "bad" };
+}
+
+function findStall(stack: StackStatus): StateInWords | undefined {
+  const [first, ...more] = stack.objects.filter(({ phase }) => phase === "Stalled");
+  if (first === undefined) return undefined;
+  const name = nameObjects(stack)(first.id);
+  const who =
+    more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
+  return { text: `stalled at ${shortCommit(stack.revision)}, ${who} no progress`, tone: "bad" };
+}
+
+function findRefusedPart({ refusals, problems, revision }: StackStatus): StateInWords | undefined {
+  const parts = [
+    ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
+    ...(problems.length === 0 ? [] : [countText(problems.length, "validation error")]),
+  ];
+  if (parts.length === 0) return undefined;
+  return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
+}
+
+/** That the whole stack is left as it is stands nowhere else. */
+function withMode(state: StateInWords, { objects }: StackStatus): StateInWords {
+  const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
+  if (mode === "observe") {
+    return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
+  }
+  if (mode === "create-only") {
+    return { ...state, text: `${state.text}; mode: create-only, existing objects are not updated` };
+  }
+  return state;
+}
+
+function summarizeProgress(stack: StackStatus): StateInWords {
+  const { objects, drift, inSync, revision } = stack;
+  if (revision === "") return { text: "no active revision yet", tone: "wait" };
+  const commit = shortCommit(revision);
+  const left = leftText(objects);
+  if (isOff(stack)) {
+    return {
+      text: "off (mode: off in the configuration), not checked or synced",
+      tone: "wait",
+    };
+  }
+  if (inSync) {
+    return {
+      text: `in sync at ${commit} (${countText(objects.length, "object")}${left})`,
+      tone: "good",
+    };
+  }
+  const waiting = objects.filter((each) => !isSettled(each));
+  if (waiting.length > 0 && waiting.every(isOnlyObserved)) {
+    const count = countText(waiting.length, "object");
+    return { text: `out of sync at ${commit}, ${count} only observed${left}`, tone: "bad" };
+  }
+  if (waiting.length > 0) {
+    const held = objects.filter(({ blockers }) => blockers.length > 0).length;
+    const waits = held === 0 ? "" : `, ${held} held`;
+    const ready = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
+    const counts = `${ready} of ${countText(objects.length, "object")} ready${waits}${left}`;
+    return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
+  }
+  const open = drift.filter(isOpen).length;
+  const why = open === 0 ? "" : ` with ${countText(open, "unresolved difference")}`;
+  return { text: `out of sync at ${commit}${why}${left}`, tone: "bad" };
+}
+
+/** What nobody writes, because a person said so on the object or its mode is `off`. */
+function leftText(objects: readonly ObjectStatus[]): string {
+  const all = objects.filter(({ phase }) => phase === "Skipped");
+  const off = all.filter(({ mode }) => mode === "off").length;
+  const skipped = all.length - off;
+  return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;
+}
+
+/** What Git wants of it never comes by us. */
+function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
+  return mode === "observe" && phase === "Pending";
+}
+
+/** Why an agent writes nothing to a stack, and when that ends. @param holder left out where it stands beside the sentence. */
+export function explainWatching(holder?: string): string {
+  const other = holder === undefined ? "another agent" : `another agent (${holder})`;
+  return `${other} holds the stack's Lease: this agent is on standby and takes over when the leader stops`;
+}
+
+const WORDS = {
+  enforce: "it is kept in sync with Git",
+  observe: "drift is reported, but no changes are applied",
+  "create-only": "it is created if missing and never updated",
+  off: "it is not checked or synced",
+} as const;
+
+/** The mode of an object that is not the stack's own, in words: `mode observe (set by annotation): …`. */
+export function explainMode({ mode, modeFrom }: ObjectStatus): string | undefined {
+  if (mode === undefined || modeFrom === undefined || modeFrom === "stack") return undefined;
+  const origin = modeFrom === "object" ? "set by annotation" : "set for its kind";
+  return `mode ${mode} (${origin}): ${WORDS[mode]}`;
+}

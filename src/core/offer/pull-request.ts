@@ -1,0 +1,178 @@
+import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
+import { planAdoption } from "../adopt/plan.ts";
+import { takeFitting } from "../base/encoding.ts";
+import { countText } from "../base/text.ts";
+import { explainUnadopted } from "../messages/adoption.ts";
+import {
+  codeOfValue,
+  commitText,
+  type MarkdownTable,
+  markdownCode,
+  markdownRow,
+  markdownSection,
+  markdownTable,
+} from "../messages/markdown.ts";
+import { objectKey } from "../object/object-id.ts";
+import { readablePath } from "../object/pointer.ts";
+import type { Offer, OfferedDrift } from "./offer.ts";
+import { type OfferRoom, offeredText } from "./storage.ts";
+
+/** A pull request and the commit behind it, in words. */
+export interface RenderedOffer {
+  readonly title: string;
+  readonly body: string;
+  /** Of the commit. Names of the config, objects and paths only: live values are other people's text. */
+  readonly message: string;
+}
+
+/** What is offered, and what is not. */
+interface OfferToRender {
+  readonly stack: string;
+  readonly cluster: string;
+  readonly adoption: Adoption<OfferedDrift>;
+  /** How many more there are than one pull request offers. */
+  readonly later: number;
+  /** By the drift of the adoption. */
+  readonly offers: ReadonlyMap<OfferedDrift, Offer>;
+  /** Where the stack's drift report lies, with its branch. */
+  readonly report: {
+    readonly path: string;
+    readonly branch: string;
+    /** Where people read it; `undefined` where nobody knows that. */
+    readonly page: string | undefined;
+  };
+  /** Characters that the forge takes in a body. */
+  readonly bodyMax: number;
+}
+
+/** Rows that a body shows at most, before it is shortened further. */
+const ROWS: readonly number[] = [100, 25, 5, 0];
+
+/** The texts of a pull request. Equal facts give equal texts. */
+export function renderOffer(offer: OfferToRender): RenderedOffer {
+  const { stack, cluster, adoption } = offer;
+  const count = adoption.edited.length;
+  const title = `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
+  const bodies = ROWS.map((rows) => renderBody(offer, rows));
+  const body = bodies.find((text) => text.length <= offer.bodyMax) ?? bodies.at(-1) ?? "";
+  const lines = adoption.edited.map(
+    ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
+  );
+  const trailer = `Lockstep-Offer: ${cluster}/${stack}`;
+  return { title, body, message: `${title}\n\n${lines.join("\n")}\n\n${trailer}\n` };
+}
+
+/** Reviewers see the changes first, then how to respond to them. */
+function renderBody(offer: OfferToRender, rows: number): string {
+  const { adoption, report } = offer;
+  const left = adoption.refused.length;
+  return `${[
+    introOf(offer),
+    ...markdownSection("Changes", limited(editedTable(offer), rows)),
+    ...laterOf(offer),
+    ...markdownSection("What to do", [answersOf(offer)]),
+    `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
+    ...markdownSection(
+      `Not included: ${countText(left, "more difference")}`,
+      limited(refusedTable(adoption), rows),
+    ),
+  ].join("\n\n")}\n`;
+}
+
+function linkTo({ path, page }: OfferToRender["report"]): string {
+  return page === undefined ? markdownCode(path) : `[${markdownCode(path)}](${page})`;
+}
+
+function introOf(offer: OfferToRender): string {
+  const { adoption, stack, cluster } = offer;
+  const count = adoption.edited.length;
+  const reverted = countReverted(offer);
+  const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
+  const open = count - reverted;
+  const what = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
+  if (reverted === 0) return `${what}, and still ${open === 1 ? "differs" : "differ"} from Git.`;
+  if (open === 0) return `${what}, and ${it} ${was} reverted.`;
+  return `${what}: ${reverted} reverted, ${open} still in the cluster.`;
+}
+
+function laterOf({ later }: OfferToRender): readonly string[] {
+  if (later === 0) return [];
+  const [is, them] = later === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
+  return [
+    `${countText(later, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
+  ];
+}
+
+function answersOf(offer: OfferToRender): string {
+  const reverted = countReverted(offer);
+  const applied = reverted === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
+  const isOpen = reverted < offer.adoption.edited.length;
+  const left = isOpen ? " Values that were not reverted remain as drift." : "";
+  return [
+    `- **Merge** to adopt the cluster's values into Git.${applied}`,
+    `- **Close** to keep the values in Git. The same changes are not proposed again.${left}`,
+    "- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.",
+    "- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.",
+  ].join("\n");
+}
+
+function countReverted({ adoption, offers }: OfferToRender): number {
+  return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
+}
+
+/** Few columns, as in the report: a cell breaks its lines. */
+function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
+  const rows = adoption.edited.map(({ drift, file, line }) =>
+    markdownRow([
+      `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+      drift.manager === "" ? "unknown" : markdownCode(drift.manager),
+      offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
+      markdownCode(`${file}:${line}`),
+    ]),
+  );
+  return { columns: ["Difference: Git → cluster", "Changed by", "State", "File"], rows };
+}
+
+function placeText({ id, path }: OfferedDrift): string {
+  return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
+}
+
+function refusedTable({ refused }: Adoption<OfferedDrift>): MarkdownTable {
+  const rows = refused.map((each) => markdownRow([placeText(each.drift), whyNot(each)]));
+  return { columns: ["Difference", "Reason"], rows };
+}
+
+function whyNot({ reason, file, line }: UnadoptedDrift<OfferedDrift>): string {
+  const where = file === undefined ? "" : ` (${markdownCode(`${file}:${line ?? 1}`)})`;
+  return `${explainUnadopted(reason)}${where}`;
+}
+
+function limited(table: MarkdownTable, rows: number): readonly string[] {
+  return markdownTable(table, rows, (more) =>
+    more === 0
+      ? []
+      : [`${countText(more, "more row")} ${more === 1 ? "does" : "do"} not fit here.`],
+  );
+}
+
+/** What one pull request offers of some drifts. */
+export interface NewestAdoption {
+  readonly adoption: Adoption<OfferedDrift>;
+  /** How many could be adopted too, and are beyond the limit. */
+  readonly later: number;
+}
+
+/** Plans the edit of the newest drifts that can be adopted. @param drifts - The oldest first. */
+export function planNewest(
+  request: AdoptionRequest<OfferedDrift>,
+  { offers, bytes }: OfferRoom,
+): NewestAdoption {
+  const all = planAdoption(request);
+  const newest = all.edited.map(({ drift }) => drift).toReversed();
+  const later = all.edited.length - takeFitting(newest.slice(0, offers), bytes, offeredText).length;
+  if (later === 0) return { adoption: all, later };
+  const chosen = new Set(all.edited.slice(later).map(({ drift }) => drift));
+  const drifts = request.drifts.filter((drift) => chosen.has(drift));
+  const made = planAdoption({ ...request, drifts });
+  return { adoption: { ...made, refused: [...all.refused, ...made.refused] }, later };
+}

@@ -1,0 +1,305 @@
+import { utf8Size } from "../base/encoding.ts";
+import { groupBy } from "../base/group-by.ts";
+import { countText } from "../base/text.ts";
+import { compareNewest, findDriftTime, isSetByAgent } from "../documents/drift-entries.ts";
+import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
+import type { DriftStatus, FightStatus, RestartStatus } from "../documents/status-document.ts";
+import { explainUnadopted } from "../messages/adoption.ts";
+import { explainPace } from "../messages/drift.ts";
+import {
+  codeOfValue,
+  type MarkdownTable,
+  markdownCode,
+  markdownRow,
+  markdownSection,
+  markdownSentence,
+  markdownTable,
+} from "../messages/markdown.ts";
+import { readablePath } from "../object/pointer.ts";
+
+/** Rows of a table or list: of more, forges make slow pages. */
+const ROWS_MAX = 200;
+/**
+ * Bytes of the text. GitHub shows no diff of a file over 500 KB, GitLab no file over 1 MB.
+ * @see https://docs.github.com/en/repositories/creating-and-managing-repositories/repository-limits
+ */
+const BYTES_MAX = 400_000;
+
+/**
+ * The report for people. Equal input gives equal bytes, and never more than a forge shows: what has no place is counted.
+ *
+ * Whatever comes from the cluster stands in code spans (`markdownCode`).
+ *
+ * @param picture The graph as Mermaid text; empty for none.
+ */
+export function renderReportMarkdown(report: DriftReport, picture: string): string {
+  const sections = reportSections(report);
+  let rowsMax = ROWS_MAX;
+  let text = renderParts(report, { sections, picture, rowsMax });
+  while (utf8Size(text) > BYTES_MAX && rowsMax > 0) {
+    rowsMax = Math.floor(rowsMax / 2);
+    text = renderParts(report, { sections, picture, rowsMax });
+  }
+  return text;
+}
+
+function renderParts(
+  report: DriftReport,
+  shown: {
+    readonly sections: readonly ReportSection[];
+    readonly picture: string;
+    readonly rowsMax: number;
+  },
+): string {
+  const { picture, rowsMax, sections } = shown;
+  const parts = [
+    `# Drift of ${report.stack} on ${report.cluster}`,
+    summaryOf(report),
+    ...sections.flatMap((each) => markdownSection(each.title, linesOf(each, rowsMax))),
+    ...markdownSection("Order", picture === "" ? [] : ["```mermaid", picture.trimEnd(), "```"]),
+  ];
+  return `${parts.join("\n\n")}\n`;
+}
+
+function linesOf(section: ReportSection, rowsMax: number): readonly string[] {
+  return markdownTable(section, rowsMax, (more) => [
+    ...(more > 0 ? [`The JSON file has ${countText(more, "more row")}.`] : []),
+    ...(section.unlisted > 0 ? [`${section.unlisted} more are not listed.`] : []),
+  ]);
+}
+
+function summaryOf(report: DriftReport): string {
+  const counts = summarizeReport(report);
+  const since = counts === "" ? "" : ` In this report: ${counts}${originText(report)}.`;
+  const revision =
+    report.revision === "" ? "no commit yet" : `commit ${markdownCode(report.revision)}`;
+  // Two spaces end a line without ending the paragraph.
+  return `${verdictOf(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
+}
+
+/** With those for which the report has no room. */
+function countAll(report: DriftReport, list: "held" | "ignored"): number {
+  return report[list].length + (report.omitted?.[list] ?? 0);
+}
+
+/** Rows that one look takes in: of more, the summary says who made them. */
+const GLANCE_MAX = 10;
+/** Names in the summary. */
+const NAMES_MAX = 4;
+
+/** How many objects, and who changed them, whoever changed most first. */
+function originText({ entries }: DriftReport): string {
+  if (entries.length <= GLANCE_MAX) return "";
+  const objects = new Set(entries.map(({ id }) => id)).size;
+  const ranked = [...groupBy(entries, ({ manager }) => manager)]
+    .map(([manager, { length }]) => ({ manager, length }))
+    .toSorted((a, b) => b.length - a.length || (a.manager < b.manager ? -1 : 1));
+  const named = ranked
+    .slice(0, NAMES_MAX)
+    .map(({ manager, length }) => `${nameOf(manager)} (${length})`);
+  const more = ranked.length - named.length;
+  const rest = more > 0 ? [`${more} more`] : [];
+  return `; on ${countText(objects, "object")}, by ${[...named, ...rest].join(", ")}`;
+}
+
+function nameOf(manager: string): string {
+  return manager === "" ? "unknown" : markdownCode(manager);
+}
+
+/** What was reverted differs no more. A held object is not as Git says, whoever changed it. */
+function verdictOf(report: DriftReport): string {
+  const { drift, entries } = report;
+  if (drift === "none") return "The cluster does not differ from Git.";
+  if (entries.some(({ state }) => state === "open")) return "The cluster differs from Git.";
+  return countAll(report, "held") === 0
+    ? "The cluster matches Git again."
+    : "No drift remains, but some objects are held.";
+}
+
+/** A part of the report for people: a table, or a list where it has no columns. */
+interface ReportSection extends MarkdownTable {
+  readonly title: string;
+  /** How many more the report itself leaves out. */
+  readonly unlisted: number;
+}
+
+/** What the report says in tables and lists, in its order; those without rows, too. */
+function reportSections(report: DriftReport): readonly ReportSection[] {
+  const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
+  const { dropped, omitted = {}, skipped = [] } = report;
+  function listed(name: string, section: Omit<ReportSection, "unlisted">): ReportSection {
+    return { ...section, unlisted: omitted[name] ?? 0 };
+  }
+  return [
+    { title: "Differences", ...entriesTable(entries), unlisted: dropped },
+    { title: "Cannot be adopted automatically", ...unadoptableTable(entries), unlisted: 0 },
+    listed("held", { title: "Held objects", ...heldTable(held) }),
+    { title: "Deadlocks", rows: deadlockLines(held), unlisted: 0 },
+    listed("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
+    listed("overrides", {
+      title: "Allowed with an unknown version",
+      rows: overrides.map(({ id, message }) => `- ${markdownCode(id)}: ${markdownCode(message)}`),
+    }),
+    listed("fights", { title: "Fights", rows: fights.map(fightLine) }),
+    listed("orphans", { title: "Orphans", ...orphansTable(orphans) }),
+    listed("restarts", { title: "Restarts", rows: restarts.map(restartLine) }),
+    listed("ignored", { title: "Ignored differences", ...ignoredTable(ignored) }),
+  ];
+}
+
+/** What still differs first: only that is left to do. */
+function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
+  // Equal ones stay in the report's order.
+  const sorted = entries.toSorted(compareRank);
+  const rows = sorted.map((entry) => markdownRow([stateText(entry), ...driftCells(entry)]));
+  return { columns: ["State", ...DRIFT_COLUMNS], rows };
+}
+
+/** What a person has to answer without an edit of ours; what went without us needs no answer. */
+function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
+  const rows = entries
+    .filter(({ state }) => state !== "gone")
+    .toSorted(compareRank)
+    .flatMap(({ unadoptable, ...drift }) =>
+      unadoptable === undefined
+        ? []
+        : [
+            markdownRow([
+              placeText(drift),
+              `${explainUnadopted(unadoptable.reason)} (${markdownCode(unadoptable.where)})`,
+            ]),
+          ],
+    );
+  return { columns: ["Difference", "Reason"], rows };
+}
+
+function compareRank(a: ReportEntry, b: ReportEntry): number {
+  return rankOf(a) - rankOf(b) || compareNewest(a, b);
+}
+
+function rankOf({ state }: ReportEntry): number {
+  return state === "open" ? 0 : 1;
+}
+
+function ignoredTable(ignored: readonly DriftStatus[]): MarkdownTable {
+  return { columns: DRIFT_COLUMNS, rows: ignored.map((drift) => markdownRow(driftCells(drift))) };
+}
+
+/** Few columns: a cell breaks its lines, and a table with many is wider than the page of a forge. */
+const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
+
+function driftCells(drift: DriftStatus): readonly string[] {
+  const live = drift.class === "missing" ? "missing" : codeOfValue(drift.live);
+  return [
+    `${placeText(drift)}: ${wantedText(drift)} → ${live}`,
+    `${whoText(drift)}, ${whenText(drift)}`,
+  ];
+}
+
+function placeText({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+  const place = path === "" ? "the whole object" : markdownCode(readablePath(path));
+  return `${markdownCode(id)} ${place}`;
+}
+
+/** Of an object that is missing the value would be the whole manifest. */
+function wantedText({ class: driftClass, path, desired }: DriftStatus): string {
+  if (driftClass === "missing") return "present";
+  return isSetByAgent(path) ? `${codeOfValue(desired)} (set by Lockstep)` : codeOfValue(desired);
+}
+
+/** The cluster records no time of a removal: the agent only knows when it saw it. */
+function whenText(drift: DriftStatus): string {
+  const when = findDriftTime(drift);
+  if (when === undefined) return "time unknown";
+  return when.kind === "seen" ? `seen ${markdownCode(when.time)}` : markdownCode(when.time);
+}
+
+/** Managers name themselves, and a path holds other people's keys; who owns or skips an object says its name, too. */
+function fightLine(fight: FightStatus): string {
+  const { id, path, managers, count, first, last, left } = fight;
+  const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
+  const what = path === "" ? "the whole object" : markdownCode(readablePath(path));
+  const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
+  const pace = explainPace(left === undefined ? fight : { ...fight, left: markdownCode(left) });
+  return `- ${markdownCode(id)}: ${who} changed ${what} ${countText(count, "time")} (${when}); ${pace}`;
+}
+
+function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {
+  const rows = orphans.map(({ id, action, reason }) =>
+    markdownRow([markdownCode(id), markdownCode(action), markdownCode(reason)]),
+  );
+  return { columns: ["Object", "Action", "Reason"], rows };
+}
+
+/** Workloads that one line names; the JSON file has all. */
+const CONSUMERS_MAX = 10;
+
+function restartLine({ at, consumers, source }: RestartStatus): string {
+  const more = consumers.length - CONSUMERS_MAX;
+  const rest = more > 0 ? ` and ${more} more` : "";
+  const named = consumers.slice(0, CONSUMERS_MAX).map(markdownCode).join(", ");
+  return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${named}${rest}`;
+}
+
+function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {
+  const done = action === state ? "" : ` (${markdownCode(action)})`;
+  const rolled = rollsPods === true ? ", which restarted its pods" : "";
+  return `${state}${done}${rolled}, ${markdownCode(driftClass)}`;
+}
+
+function whoText({ manager, operation, attribution, sharedWith = [] }: DriftStatus): string {
+  if (manager === "") return "unknown";
+  const shared = sharedWith.length === 0 ? "" : ` with ${sharedWith.map(markdownCode).join(", ")}`;
+  return `${markdownCode(manager)} (${markdownCode([operation, attribution].filter((word) => word !== "").join(", "))})${shared}`;
+}
+
+function heldTable(held: readonly HeldObject[]): MarkdownTable {
+  const rows = held.flatMap(({ id, tier, blockers }) =>
+    blockers.map((blocker) =>
+      markdownRow([
+        String(tier),
+        markdownCode(id),
+        `${markdownCode(blocker.to)} (${markdownCode(blocker.gate)})`,
+        `${markdownCode(blocker.reason)}: has ${haveText(blocker)}, wants ${markdownCode(blocker.want)}`,
+        markdownCode(blocker.since),
+      ]),
+    ),
+  );
+  return { columns: ["Tier", "Object", "Waits for (gate)", "Reason", "Since"], rows };
+}
+
+/** Objects on one circle say the same. */
+function deadlockLines(held: readonly HeldObject[]): readonly string[] {
+  const messages = new Set(held.flatMap(({ deadlock }) => deadlock ?? []));
+  return [...messages].map((message) => `- ${markdownSentence(message)}`);
+}
+
+/** Why nobody opens the gate stands beside what was seen. */
+function haveText({ have, note }: HeldObject["blockers"][number]): string {
+  return note === undefined ? markdownCode(have) : `${markdownCode(have)} ${markdownCode(note)}`;
+}
+
+function skippedTable(skipped: NonNullable<DriftReport["skipped"]>): MarkdownTable {
+  const rows = skipped.map(({ id, label, by, at, until }) =>
+    markdownRow([
+      markdownCode(id),
+      markdownCode(label),
+      by === "" ? "unknown" : markdownCode(by),
+      at === "" ? "unknown" : markdownCode(at),
+      until === "" ? "the label is removed" : markdownCode(until),
+    ]),
+  );
+  return { columns: ["Object", "Label", "Set by", "When", "Until"], rows };
+}
+
+/** How many entries are in each state: `3 open, 2 reverted`; empty when there are none. */
+export function summarizeReport(report: Pick<DriftReport, "entries">): string {
+  return (["open", "reverted", "gone"] as const)
+    .map((state) => ({
+      state,
+      count: report.entries.filter((entry) => entry.state === state).length,
+    }))
+    .filter(({ count }) => count > 0)
+    .map(({ state, count }) => `${count} ${state}`)
+    .join(", ");
+}
