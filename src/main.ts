@@ -43,7 +43,7 @@ import { AgentError } from "./core/base/errors.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
-import { serveAgent } from "./web/serve-agent.ts";
+import { serveAgent } from "./web/servers.ts";
 
 const environment = readEnvironment(process.env);
 

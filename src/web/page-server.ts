@@ -1,13 +1,13 @@
 import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { Listen } from "../core/config/agent-config.ts";
-import { type Answer, textAnswer } from "./answer.ts";
-import { EventHub, type HubPace } from "./event-hub.ts";
-import { openFrameSeries } from "./frame-series.ts";
-import { isAllowedHost } from "./is-allowed-host.ts";
-import type { PageAsset } from "./read-page-assets.ts";
-import { renderDocument } from "./render-document.ts";
-import type { RunningServer } from "./start-listener.ts";
-import { type Request, type Streaming, startServer } from "./start-server.ts";
+import { openFrameSeries } from "./events/frames.ts";
+import { EventHub, type HubPace } from "./events/hub.ts";
+import { isAllowedHost } from "./http/allowed-hosts.ts";
+import type { RunningServer } from "./http/listener.ts";
+import { type Answer, textAnswer } from "./http/response.ts";
+import { type Request, type Streaming, startServer } from "./http/server.ts";
+import type { PageAsset } from "./page-assets.ts";
+import { renderDocument } from "./views/document.ts";
 
 /**
  * Only our own files, no inline script or style, no frames, nothing from elsewhere, and no way from text to markup:

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { settleReport } from "../../src/agent/publish/reports.ts";
 import { openHookDesk } from "../../src/agent/reconcile/webhooks.ts";
-import { startHooksServer } from "../../src/web/hooks-server.ts";
+import { startHooksServer } from "../../src/web/webhooks/server.ts";
 import { eventually } from "../support/eventually.ts";
 import { hostRepository } from "../support/hosted-repository.ts";
 import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";

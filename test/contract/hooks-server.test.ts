@@ -179,7 +179,7 @@ describe("a hook that is not", () => {
 
   test("is found by a comparison that takes the same time for all of them", () => {
     const source = readFileSync(
-      join(import.meta.dirname, "../../src/web/hook-signature.ts"),
+      join(import.meta.dirname, "../../src/web/webhooks/signature.ts"),
       "utf8",
     );
     expect(source).toMatch(/timingSafeEqual\(digest, /);

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
-import type { HubPace } from "../../src/web/event-hub.ts";
+import type { HubPace } from "../../src/web/events/hub.ts";
 import { startPageServer } from "../../src/web/page-server.ts";
 import { ask } from "../support/ask.ts";
 import { type EventStream, openEventStream } from "../support/event-stream.ts";

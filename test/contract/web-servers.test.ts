@@ -1,10 +1,10 @@
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
+import type { RunningServer } from "../../src/web/http/listener.ts";
+import { type ServerOptions, startServer } from "../../src/web/http/server.ts";
 import { type PageOptions, startPageServer } from "../../src/web/page-server.ts";
 import { startProbesServer } from "../../src/web/probes-server.ts";
-import type { RunningServer } from "../../src/web/start-listener.ts";
-import { type ServerOptions, startServer } from "../../src/web/start-server.ts";
 import { ask } from "../support/ask.ts";
 import { fakeView } from "../support/fake-view.ts";
 import { pageOf, pageStack } from "../support/page-builder.ts";

@@ -15,8 +15,8 @@ import {
   isEmptySet,
   pathsOf,
   unionSets,
-} from "../../src/core/ownership/field-set.ts";
-import { parseFieldSet } from "../../src/core/ownership/parse-field-set.ts";
+} from "../../src/core/ownership/fields/field-set.ts";
+import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
 import { compareValues } from "../../src/embedded/ownership/compare-values.ts";
 import { everyPath } from "../../src/embedded/ownership/every-path.ts";
 import { fieldPathText } from "../../src/embedded/ownership/field-path-text.ts";

@@ -2,7 +2,6 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareText } from "../../src/core/base/text.ts";
 import type { Json } from "../../src/core/object/json.ts";
-import type { FieldPath, PathElement } from "../../src/core/ownership/field-path.ts";
 import {
   differenceSets,
   type FieldSet,
@@ -11,11 +10,14 @@ import {
   intersectSets,
   pathsOf,
   unionSets,
-} from "../../src/core/ownership/field-set.ts";
-import { formatFieldSet } from "../../src/core/ownership/format-field-set.ts";
-import { formatPath } from "../../src/core/ownership/format-path.ts";
-import { parseFieldSet } from "../../src/core/ownership/parse-field-set.ts";
-import { compareElements } from "../../src/core/ownership/path-element.ts";
+} from "../../src/core/ownership/fields/field-set.ts";
+import { formatFieldSet, parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
+import {
+  compareElements,
+  type FieldPath,
+  formatPath,
+  type PathElement,
+} from "../../src/core/ownership/fields/path.ts";
 
 const name = fc.oneof(
   fc.constantFrom("a", "b", "__proto__", "", "[x]", "."),

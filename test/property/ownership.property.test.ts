@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { FoundDrift } from "../../src/core/drift/drift-scene.ts";
-import { type DriftFinding, findDrift } from "../../src/core/drift/find-drift.ts";
+import type { FoundDrift } from "../../src/core/drift/context.ts";
+import { type DriftFinding, findDrift } from "../../src/core/drift/finding.ts";
 import {
   isJsonObject,
   type Json,
@@ -15,10 +15,10 @@ import {
   type FieldSet,
   isEmptySet,
   unionSets,
-} from "../../src/core/ownership/field-set.ts";
-import { formatFieldSet } from "../../src/core/ownership/format-field-set.ts";
-import { planTransfer } from "../../src/core/ownership/plan-transfer.ts";
-import { readManagerEntries } from "../../src/core/ownership/read-manager-entries.ts";
+} from "../../src/core/ownership/fields/field-set.ts";
+import { formatFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
+import { readManagerEntries } from "../../src/core/ownership/fields/manager-entry.ts";
+import { planTransfer } from "../../src/core/ownership/transfer.ts";
 import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership-model.ts";
 import { runs } from "../support/property-runs.ts";
 

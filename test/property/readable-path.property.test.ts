@@ -1,8 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readablePath } from "../../src/core/object/pointer.ts";
-import type { FieldPath } from "../../src/core/ownership/field-path.ts";
-import { formatPath } from "../../src/core/ownership/format-path.ts";
+import { type FieldPath, formatPath } from "../../src/core/ownership/fields/path.ts";
 import { runs } from "../support/property-runs.ts";
 
 const name = fc.oneof(fc.string(), fc.constantFrom("a", "a.b", "a/b", "~1", "[", "=x", "0", ""));

@@ -6,7 +6,7 @@ import {
   type Step,
   valueAt,
 } from "../../src/core/object/json.ts";
-import type { FieldPath, PathElement } from "../../src/core/ownership/field-path.ts";
+import type { FieldPath, PathElement } from "../../src/core/ownership/fields/path.ts";
 import type { Draw } from "./draw-yaml.ts";
 
 const TEXTS: readonly string[] =

@@ -1,9 +1,9 @@
-import type { DriftInput, FoundDrift } from "../../src/core/drift/drift-scene.ts";
-import { type DriftFinding, findDrift } from "../../src/core/drift/find-drift.ts";
+import type { DriftInput, FoundDrift } from "../../src/core/drift/context.ts";
+import { type DriftFinding, findDrift } from "../../src/core/drift/finding.ts";
 import type { Json } from "../../src/core/object/json.ts";
-import { isEmptySet, pathsOf } from "../../src/core/ownership/field-set.ts";
-import type { AllowRule, OwnershipRules } from "../../src/core/ownership/foreign-rules.ts";
-import { formatPath } from "../../src/core/ownership/format-path.ts";
+import { isEmptySet, pathsOf } from "../../src/core/ownership/fields/field-set.ts";
+import { formatPath } from "../../src/core/ownership/fields/path.ts";
+import type { AllowRule, OwnershipRules } from "../../src/core/ownership/rules/allow-rules.ts";
 
 export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "intent">;
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { openHookSecret } from "../../src/adapters/files/hook-secret.ts";
-import { startHooksServer } from "../../src/web/hooks-server.ts";
+import { startHooksServer } from "../../src/web/webhooks/server.ts";
 
 /** The secret in the file `secret` of a bench. */
 export const HOOK_SECRET = "a secret of hooks";

@@ -1,6 +1,8 @@
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import type { ManagerEntry } from "../../src/core/ownership/manager-entry.ts";
-import { readManagerEntries } from "../../src/core/ownership/read-manager-entries.ts";
+import {
+  type ManagerEntry,
+  readManagerEntries,
+} from "../../src/core/ownership/fields/manager-entry.ts";
 
 /** One raw entry of `managedFields` as kube-apiserver 1.34 writes it. */
 export function rawEntry(who: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {

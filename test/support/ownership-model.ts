@@ -9,7 +9,6 @@ import {
   textAt,
   valueAt,
 } from "../../src/core/object/json.ts";
-import type { FieldPath, PathElement } from "../../src/core/ownership/field-path.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -22,10 +21,14 @@ import {
   nodeAt,
   pathsOf,
   unionSets,
-} from "../../src/core/ownership/field-set.ts";
-import { formatFieldSet } from "../../src/core/ownership/format-field-set.ts";
-import { elementText } from "../../src/core/ownership/path-element.ts";
-import { readManagerEntries } from "../../src/core/ownership/read-manager-entries.ts";
+} from "../../src/core/ownership/fields/field-set.ts";
+import { formatFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
+import { readManagerEntries } from "../../src/core/ownership/fields/manager-entry.ts";
+import {
+  elementText,
+  type FieldPath,
+  type PathElement,
+} from "../../src/core/ownership/fields/path.ts";
 
 /**
  * A small model of how the API server tracks ownership, for objects in which a list whose items have a `name` is keyed by

@@ -1,9 +1,9 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
-import type { HubPace } from "../../src/web/event-hub.ts";
+import type { HubPace } from "../../src/web/events/hub.ts";
+import type { RunningServer } from "../../src/web/http/listener.ts";
+import { readPageAssets } from "../../src/web/page-assets.ts";
 import { startPageServer } from "../../src/web/page-server.ts";
-import { readPageAssets } from "../../src/web/read-page-assets.ts";
-import type { RunningServer } from "../../src/web/start-listener.ts";
 import { programPath } from "../real/programs.ts";
 import { fakeView } from "./fake-view.ts";
 import { NOW_MS } from "./status-builder.ts";

@@ -1,5 +1,5 @@
-import type { PageChild, PageNode } from "../../src/web/page-node.ts";
-import { renderHtml } from "../../src/web/render-html.ts";
+import type { PageChild, PageNode } from "../../src/web/html/node.ts";
+import { renderHtml } from "../../src/web/html/serializer.ts";
 import { NOW_MS } from "./status-builder.ts";
 
 /** Elements that stand on a line of their own. */

@@ -1,12 +1,12 @@
-import { chooseRevertTime } from "../../src/core/drift/choose-revert-time.ts";
 import {
   type FightRules,
   NO_FIGHTS,
   type ObjectFights,
   type Taking,
-} from "../../src/core/drift/fight.ts";
-import { listFights } from "../../src/core/drift/list-fights.ts";
-import { noteReverts, noteTaken } from "../../src/core/drift/note-fights.ts";
+} from "../../src/core/drift/fights/fight.ts";
+import { noteReverts, noteTaken } from "../../src/core/drift/fights/history.ts";
+import { chooseRevertTime } from "../../src/core/drift/fights/revert-time.ts";
+import { listFights } from "../../src/core/drift/fights/summary.ts";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;

@@ -5,8 +5,8 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/object/json.ts";
-import { type FieldSet, pathsOf } from "../../src/core/ownership/field-set.ts";
-import { parseFieldSet } from "../../src/core/ownership/parse-field-set.ts";
+import { type FieldSet, pathsOf } from "../../src/core/ownership/fields/field-set.ts";
+import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
 import { fieldPathText } from "../../src/embedded/ownership/field-path-text.ts";
 import type { TrackedResource } from "../../src/embedded/ownership/tracked-resource.ts";
 import { schemaOfCrd } from "../../src/embedded/schema/crd-schema.ts";

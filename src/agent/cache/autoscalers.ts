@@ -2,7 +2,7 @@ import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../core/object/json.ts";
 import { apiVersionOf, groupOf, kindKey } from "../../core/object/object-id.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
-import { AUTOSCALERS } from "../../core/released/index-autoscalers.ts";
+import { AUTOSCALERS } from "../../core/released/autoscalers.ts";
 import type { ClusterPort, FollowingState, Selection } from "../../ports/cluster-port.ts";
 import type { Stack } from "../reconcile/reconciler.ts";
 

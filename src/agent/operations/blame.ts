@@ -16,7 +16,7 @@ import {
 } from "../../core/object/object-id.ts";
 import { buildIntent } from "../../core/plan/desired/intent.ts";
 import { findReleaseGrounds } from "../../core/plan/desired/released-paths.ts";
-import { findReleased } from "../../core/released/find-released.ts";
+import { findReleased } from "../../core/released/releases.ts";
 import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Stack } from "../reconcile/reconciler.ts";

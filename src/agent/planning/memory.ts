@@ -1,4 +1,4 @@
-import type { ObjectFights } from "../../core/drift/fight.ts";
+import type { ObjectFights } from "../../core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../core/inventory/fight-text.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";

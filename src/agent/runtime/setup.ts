@@ -3,9 +3,9 @@ import type {
   StackConfig,
   WrittenIgnoreRule,
 } from "../../core/config/agent-config.ts";
+import { compileAllowRule, compilePattern } from "../../core/config/compile-allow-rule.ts";
 import { applySetId } from "../../core/inventory/apply-set.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
-import { compileAllowRule, compilePattern } from "../../core/ownership/compile-allow-rule.ts";
 import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";

@@ -3,7 +3,7 @@ import type { Problem } from "../../core/base/problem.ts";
 import { countText } from "../../core/base/text.ts";
 import type { LeftOutStatus } from "../../core/documents/status-document.ts";
 import { explainLeftOut } from "../../core/messages/errors.ts";
-import { findScaledInGit } from "../../core/released/find-scaled-in-git.ts";
+import { findScaledInGit } from "../../core/released/lints.ts";
 import { describeLeftOut } from "../../core/report/entries/left-out.ts";
 import type { Command } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";

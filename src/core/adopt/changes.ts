@@ -6,7 +6,7 @@ import {
   type Step,
   valueAt,
 } from "../object/json.ts";
-import type { FieldPath, PathElement } from "../ownership/field-path.ts";
+import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
 import type { TextChange } from "./text/text-change.ts";

@@ -2,7 +2,7 @@ import type { Drift } from "../drift/drift.ts";
 import { KUSTOMIZATION_FILE } from "../manifest/files/selection.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { canonicalText, isJsonEqual, isJsonList, isJsonObject, type Json } from "../object/json.ts";
-import type { FieldPath } from "../ownership/field-path.ts";
+import type { FieldPath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, namesControlKey, parsePath } from "./paths.ts";
 

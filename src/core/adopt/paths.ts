@@ -8,8 +8,8 @@ import {
   valueAt,
 } from "../object/json.ts";
 import { parseJsonText } from "../object/json-text.ts";
-import type { FieldPath, PathElement } from "../ownership/field-path.ts";
-import { resolvePath } from "../ownership/resolve-path.ts";
+import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
+import { resolvePath } from "../ownership/fields/resolution.ts";
 
 /** How far a path leads into a value. */
 export interface FollowedPath {

@@ -1,5 +1,5 @@
 import type { Mode } from "../base/mode.ts";
-import type { FightRules } from "../drift/fight.ts";
+import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
 import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";

@@ -1,6 +1,6 @@
 import type { Unadoptable } from "../adopt/adoption.ts";
 import type { Mode } from "../base/mode.ts";
-import type { FightState } from "../drift/list-fights.ts";
+import type { FightState } from "../drift/fights/summary.ts";
 import type { RedactedValue } from "./redaction.ts";
 
 /** Reverted drifts that stay in `StackStatus.drift` until newer ones take their place. */

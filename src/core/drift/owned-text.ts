@@ -1,8 +1,13 @@
 import { canonicalText, isJsonList, type Json, type JsonObject } from "../object/json.ts";
-import { type FieldNode, type FieldSet, isLeaf, sortedNodes } from "../ownership/field-set.ts";
-import { formatPath } from "../ownership/format-path.ts";
-import type { ManagerEntry } from "../ownership/manager-entry.ts";
-import { type Resolved, resolvePath } from "../ownership/resolve-path.ts";
+import {
+  type FieldNode,
+  type FieldSet,
+  isLeaf,
+  sortedNodes,
+} from "../ownership/fields/field-set.ts";
+import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import { type Resolved, resolvePath } from "../ownership/fields/resolution.ts";
 
 /**
  * Canonical text of the values at all paths of our entry; the caller digests it. Another digest later is a suspicion that

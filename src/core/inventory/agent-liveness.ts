@@ -3,8 +3,7 @@ import { parseTime } from "../base/time.ts";
 import type { WatchStatus } from "../documents/status-document.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../object/json.ts";
 import type { Sighting } from "../object/sighting.ts";
-import { isOwnEntry } from "../ownership/is-own-entry.ts";
-import { readManagerEntries } from "../ownership/read-manager-entries.ts";
+import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 
 /** What tells whether a stored status is that of now. */
 export interface WatchSigns {

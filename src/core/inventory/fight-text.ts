@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { takeFitting } from "../base/encoding.ts";
 import { compareText } from "../base/text.ts";
-import type { Fight, ObjectFights } from "../drift/fight.ts";
+import type { Fight, ObjectFights } from "../drift/fights/fight.ts";
 import { parseJsonText } from "../object/json-text.ts";
 
 /** What the parent keeps of fights; the newest objects and paths come first. */

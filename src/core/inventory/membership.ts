@@ -1,10 +1,9 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { JsonObject } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
-import type { FieldPath } from "../ownership/field-path.ts";
-import { hasPath } from "../ownership/field-set.ts";
-import { isOwnEntry } from "../ownership/is-own-entry.ts";
-import { readEntriesOf } from "../ownership/read-manager-entries.ts";
+import { hasPath } from "../ownership/fields/field-set.ts";
+import { isOwnEntry, readEntriesOf } from "../ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../ownership/fields/path.ts";
 
 const LABEL_PATH: FieldPath = ["metadata", "labels", CONTROL_KEYS.partOf].map((name) => ({
   kind: "field",

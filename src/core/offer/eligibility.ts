@@ -2,7 +2,7 @@ import { showText } from "../base/masking.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath } from "../documents/redaction.ts";
 import { canonicalText, type Json } from "../object/json.ts";
-import { type ManagerPattern, matchesManager } from "../ownership/foreign-rules.ts";
+import { type ManagerPattern, matchesManager } from "../ownership/rules/allow-rules.ts";
 import type { OfferedDrift } from "./offer.ts";
 
 /** Values that differ between Git and the cluster; in the other classes an object is gone, or only the owners differ. */

@@ -2,7 +2,7 @@ import { redactValue } from "../documents/redaction.ts";
 import type { DeclinedStatus } from "../documents/status-document.ts";
 import { isJsonEqual } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
-import type { ManagerPattern } from "../ownership/foreign-rules.ts";
+import type { ManagerPattern } from "../ownership/rules/allow-rules.ts";
 import { isPersonLike } from "./eligibility.ts";
 import {
   BOOK_MAX,

@@ -1,5 +1,5 @@
-import { noteTransferred } from "../drift/attribute-transferred.ts";
-import { noteReverts } from "../drift/note-fights.ts";
+import { noteTransferred } from "../drift/attribution.ts";
+import { noteReverts } from "../drift/fights/history.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { appliedDigestOf } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";

@@ -1,6 +1,6 @@
 import { compareText } from "../base/text.ts";
 import { objectKey } from "../object/object-id.ts";
-import { describeUnlisted } from "../released/describe-release.ts";
+import { describeUnlisted } from "../released/lints.ts";
 import {
   describeLeftOut,
   describeOtherAgents,

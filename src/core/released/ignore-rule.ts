@@ -1,4 +1,4 @@
-import type { ManagerPattern } from "../ownership/foreign-rules.ts";
+import { type ManagerPattern, nameManagers } from "../ownership/rules/allow-rules.ts";
 
 /** A rule of the config: what of an object others may set, whatever Git says. */
 export interface IgnoreRule {
@@ -12,4 +12,9 @@ export interface IgnoreRule {
   readonly manager: ManagerPattern | undefined;
   /** Epoch milliseconds from which on the rule is over; `undefined`: never. */
   readonly untilMs: number | undefined;
+}
+
+/** Which rule gives a path up: `ignore /data/*`, `ignore /metadata/annotations/* of tuner*`. */
+export function nameIgnoreRule({ path, manager }: IgnoreRule): string {
+  return `ignore ${path}${manager === undefined ? "" : ` of ${nameManagers(manager)}`}`;
 }

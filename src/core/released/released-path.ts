@@ -1,6 +1,7 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import { formatPath } from "../ownership/format-path.ts";
-import { matchesPattern } from "../ownership/match-pattern.ts";
+import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
+import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
+import { matchesPattern } from "../ownership/fields/pattern.ts";
 
 /** A path of one object that we gave up: left out of every apply but the create, and no drift. */
 export interface ReleasedPath {
@@ -34,4 +35,26 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
 function covers({ kind, path }: ReleasedPath, text: string): boolean {
   if (kind === "pattern") return matchesPattern(path, text);
   return text === path || (kind === "place" && text.startsWith(`${path}/`));
+}
+
+/** What gave a path up, in words: `released by a rule (ignore /data/*)`. */
+export function explainRelease({ by, holder }: ReleasedPath): string {
+  return by === "ignore" ? `released by a rule (${holder})` : `released: ${holder} sets it`;
+}
+
+/** The members of a set that are released. An item that stays keeps the fields that name it. */
+export function findOwnedReleases(set: FieldSet, released: readonly ReleasedPath[]): FieldSet {
+  const givenUp = released.filter(({ kind }) => kind !== "member");
+  if (givenUp.length === 0) return EMPTY_SET;
+  return filterSet(set, (path) => isGivenUp(path, givenUp));
+}
+
+function isGivenUp(path: FieldPath, released: readonly ReleasedPath[]): boolean {
+  const isReleased = findRelease(released, formatPath(path)) !== undefined;
+  return isReleased && (!isItemKey(path) || isGivenUp(path.slice(0, -1), released));
+}
+
+function isItemKey(path: FieldPath): boolean {
+  const [item, field] = path.slice(-2);
+  return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
 }

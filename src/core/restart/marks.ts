@@ -1,11 +1,13 @@
 import { CONTROL_PREFIXES } from "../base/control-keys.ts";
 import type { Digest } from "../base/digest.ts";
 import { type Json, type JsonObject, objectAt } from "../object/json.ts";
-import type { FieldPath } from "../ownership/field-path.ts";
-import { hasPath } from "../ownership/field-set.ts";
-import { isOwnEntry } from "../ownership/is-own-entry.ts";
-import type { ManagerEntry } from "../ownership/manager-entry.ts";
-import { readManagerEntries } from "../ownership/read-manager-entries.ts";
+import { hasPath } from "../ownership/fields/field-set.ts";
+import {
+  isOwnEntry,
+  type ManagerEntry,
+  readManagerEntries,
+} from "../ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../ownership/fields/path.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
 /** What a workload carries about one of its sources. */

@@ -1,13 +1,14 @@
-import { isContested, isQuiet } from "../drift/assess-fight.ts";
-import { chooseRevertTime } from "../drift/choose-revert-time.ts";
 import {
   type Fight,
   type FightRules,
+  isContested,
+  isQuiet,
   NO_FIGHTS,
   type ObjectFights,
   type Taking,
-} from "../drift/fight.ts";
-import { noteReverts, noteTaken } from "../drift/note-fights.ts";
+} from "../drift/fights/fight.ts";
+import { noteReverts, noteTaken } from "../drift/fights/history.ts";
+import { chooseRevertTime } from "../drift/fights/revert-time.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 

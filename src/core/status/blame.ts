@@ -9,33 +9,36 @@ import type {
 } from "../documents/blame.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath } from "../documents/redaction.ts";
-import { shapeOf } from "../drift/merge-shape.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
-import type { FieldPath } from "../ownership/field-path.ts";
-import { EMPTY_SET, type FieldSet, hasPath, leavesOf, unionSets } from "../ownership/field-set.ts";
+import {
+  EMPTY_SET,
+  type FieldSet,
+  hasPath,
+  leavesOf,
+  ownsPath,
+  unionSets,
+} from "../ownership/fields/field-set.ts";
+import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { shapeOf } from "../ownership/fields/merge-shape.ts";
+import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
+import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
 import {
   findAllowRule,
   isAttributable,
+  nameAllowRule,
   type Standing,
   standingOf,
-} from "../ownership/foreign-rules.ts";
-import { formatPath } from "../ownership/format-path.ts";
-import type { ManagerEntry } from "../ownership/manager-entry.ts";
-import { nameAllowRule } from "../ownership/name-allow-rule.ts";
-import { isNeverTouched } from "../ownership/never-touched.ts";
-import { ownsPath } from "../ownership/owns-path.ts";
-import { readManagerEntries } from "../ownership/read-manager-entries.ts";
-import { resolvePath, setsPath } from "../ownership/resolve-path.ts";
+} from "../ownership/rules/allow-rules.ts";
+import { isNeverTouched } from "../ownership/rules/never-touched.ts";
 import type { StackRules } from "../plan/model/look.ts";
 import { modeOf } from "../plan/model/mode.ts";
-import { explainRelease } from "../released/explain-release.ts";
-import { findRelease, type ReleasedPath } from "../released/released-path.ts";
-import { replaceReleased } from "../released/replace-released.ts";
+import { explainRelease, findRelease, type ReleasedPath } from "../released/released-path.ts";
+import { replaceReleased } from "../released/replacement.ts";
 
 /** What Git has of the object that somebody asks about. */
 interface GitGround {

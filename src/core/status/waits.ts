@@ -1,4 +1,4 @@
-import type { LeftPlaces } from "../drift/list-fights.ts";
+import type { LeftPlaces } from "../drift/fights/summary.ts";
 import { textAt } from "../object/json.ts";
 import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
 import { isOfSibling, type Look } from "../plan/model/look.ts";

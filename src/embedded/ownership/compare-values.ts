@@ -1,6 +1,6 @@
 import { isJsonEqual, type Json, type JsonObject } from "../../core/object/json.ts";
-import type { PathElement } from "../../core/ownership/field-path.ts";
-import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/fields/field-set.ts";
+import type { PathElement } from "../../core/ownership/fields/path.ts";
 import type { Schema } from "../schema/schema.ts";
 import { everyPath } from "./every-path.ts";
 import { itemElement } from "./item-element.ts";

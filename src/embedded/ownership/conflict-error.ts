@@ -1,5 +1,5 @@
-import type { FieldPath } from "../../core/ownership/field-path.ts";
-import { type FieldSet, sortedNodes } from "../../core/ownership/field-set.ts";
+import { type FieldSet, sortedNodes } from "../../core/ownership/fields/field-set.ts";
+import type { FieldPath } from "../../core/ownership/fields/path.ts";
 import { StatusError } from "../status-error.ts";
 import type { Manager } from "./field-manager.ts";
 import { fieldPathText } from "./field-path-text.ts";

@@ -1,5 +1,5 @@
 import type { Json } from "../../core/object/json.ts";
-import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
 import { itemElement } from "./item-element.ts";
 import { fieldTypeOf, typeValue } from "./typed-value.ts";

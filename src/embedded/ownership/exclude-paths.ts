@@ -1,4 +1,8 @@
-import { type FieldNode, type FieldSet, isEmptySet } from "../../core/ownership/field-set.ts";
+import {
+  type FieldNode,
+  type FieldSet,
+  isEmptySet,
+} from "../../core/ownership/fields/field-set.ts";
 
 /** The set without the members of another one and without all below them. */
 export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {

@@ -1,4 +1,4 @@
-import type { FieldSet } from "../../core/ownership/field-set.ts";
+import type { FieldSet } from "../../core/ownership/fields/field-set.ts";
 
 /** One entry of `metadata.managedFields` as the server works with it. */
 export interface Manager {

@@ -1,4 +1,4 @@
-import type { FieldPath } from "../../core/ownership/field-path.ts";
+import type { FieldPath } from "../../core/ownership/fields/path.ts";
 
 /** A path of named fields, from the root. */
 export function fieldPathOf(...names: readonly string[]): FieldPath {

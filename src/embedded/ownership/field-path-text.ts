@@ -1,5 +1,4 @@
-import type { FieldPath, PathElement } from "../../core/ownership/field-path.ts";
-import { sortedKeys } from "../../core/ownership/path-element.ts";
+import { type FieldPath, type PathElement, sortedKeys } from "../../core/ownership/fields/path.ts";
 
 /** A path as the server writes it in messages: `.spec.containers[name="web"].image`. */
 export function fieldPathText(path: FieldPath): string {

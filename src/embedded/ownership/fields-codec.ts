@@ -1,7 +1,6 @@
 import type { JsonObject } from "../../core/object/json.ts";
-import type { FieldSet } from "../../core/ownership/field-set.ts";
-import { formatFieldSet } from "../../core/ownership/format-field-set.ts";
-import { parseFieldSet } from "../../core/ownership/parse-field-set.ts";
+import type { FieldSet } from "../../core/ownership/fields/field-set.ts";
+import { formatFieldSet, parseFieldSet } from "../../core/ownership/fields/fields-v1.ts";
 
 /** Sets and their JSON are immutable, and most entries of an object outlive many writes. */
 const SETS = new WeakMap<JsonObject, FieldSet>();

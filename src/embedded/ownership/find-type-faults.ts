@@ -1,6 +1,6 @@
 import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import type { FieldPath } from "../../core/ownership/field-path.ts";
+import type { FieldPath } from "../../core/ownership/fields/path.ts";
 import { goSyntax, goText, goTypeName } from "../schema/go-text.ts";
 import type { Schema } from "../schema/schema.ts";
 import { fieldPathText } from "./field-path-text.ts";

@@ -1,4 +1,4 @@
-import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
 import { fieldTypeOf, isDeduced } from "./typed-value.ts";
 

@@ -3,7 +3,7 @@ import {
   intersectSets,
   isEmptySet,
   unionSets,
-} from "../../core/ownership/field-set.ts";
+} from "../../core/ownership/fields/field-set.ts";
 import type { Comparison } from "./compare-values.ts";
 import type { Manager, Managers } from "./field-manager.ts";
 

@@ -1,7 +1,6 @@
 import { compareText } from "../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import type { PathElement } from "../../core/ownership/field-path.ts";
-import { elementText } from "../../core/ownership/path-element.ts";
+import { elementText, type PathElement } from "../../core/ownership/fields/path.ts";
 import type { Schema } from "../schema/schema.ts";
 
 /** What tells an item of a list from the others. */

@@ -1,7 +1,7 @@
 import { utf8Size } from "../../core/base/encoding.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/field-set.ts";
+import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/fields/field-set.ts";
 import { goJsonText } from "../schema/go-json-text.ts";
 import { compareValues } from "./compare-values.ts";
 import { findTypeFaults } from "./find-type-faults.ts";

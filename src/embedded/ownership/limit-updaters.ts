@@ -1,5 +1,5 @@
 import { compareText } from "../../core/base/text.ts";
-import { unionSets } from "../../core/ownership/field-set.ts";
+import { unionSets } from "../../core/ownership/fields/field-set.ts";
 import { type Identity, type Manager, type Managers, managerIdentity } from "./field-manager.ts";
 
 const UPDATERS_MAX = 10;

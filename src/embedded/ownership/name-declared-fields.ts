@@ -1,5 +1,5 @@
-import type { PathElement } from "../../core/ownership/field-path.ts";
-import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldNode, type FieldSet } from "../../core/ownership/fields/field-set.ts";
+import type { PathElement } from "../../core/ownership/fields/path.ts";
 import type { Schema } from "../schema/schema.ts";
 import { fieldTypeOf } from "./typed-value.ts";
 

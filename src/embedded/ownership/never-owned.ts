@@ -1,4 +1,8 @@
-import { differenceSets, type FieldSet, fieldSetOf } from "../../core/ownership/field-set.ts";
+import {
+  differenceSets,
+  type FieldSet,
+  fieldSetOf,
+} from "../../core/ownership/fields/field-set.ts";
 
 const OF_METADATA = [
   "name",

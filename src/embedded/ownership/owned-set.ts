@@ -4,7 +4,7 @@ import {
   type FieldNode,
   type FieldSet,
   isEmptySet,
-} from "../../core/ownership/field-set.ts";
+} from "../../core/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
 import { itemElement } from "./item-element.ts";
 import { fieldTypeOf, typeValue } from "./typed-value.ts";

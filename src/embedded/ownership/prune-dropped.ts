@@ -5,7 +5,7 @@ import {
   intersectSets,
   isEmptySet,
   unionSets,
-} from "../../core/ownership/field-set.ts";
+} from "../../core/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
 import { nameDeclaredFields } from "./name-declared-fields.ts";
 import { ownedSet } from "./owned-set.ts";

@@ -6,7 +6,7 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import { EMPTY_SET, type FieldSet } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldSet } from "../../core/ownership/fields/field-set.ts";
 import { timeOf } from "../time-text.ts";
 import { type Manager, type Managers, managerIdentity, NOBODY } from "./field-manager.ts";
 import { readFields } from "./fields-codec.ts";

@@ -7,7 +7,7 @@ import {
   intersectSets,
   isEmptySet,
   unionSets,
-} from "../../core/ownership/field-set.ts";
+} from "../../core/ownership/fields/field-set.ts";
 import { StatusError } from "../status-error.ts";
 import { compareValues } from "./compare-values.ts";
 import type { Conflict } from "./conflict-error.ts";

@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import { isEmptySet, unionSets } from "../../core/ownership/field-set.ts";
+import { isEmptySet, unionSets } from "../../core/ownership/fields/field-set.ts";
 import { type Comparison, compareValues } from "./compare-values.ts";
 import { currentManagers } from "./current-managers.ts";
 import { type Managers, managerIdentity, NOBODY } from "./field-manager.ts";

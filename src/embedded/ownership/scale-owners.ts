@@ -1,6 +1,11 @@
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import type { FieldPath } from "../../core/ownership/field-path.ts";
-import { differenceSets, fieldSetOf, hasPath, isEmptySet } from "../../core/ownership/field-set.ts";
+import {
+  differenceSets,
+  fieldSetOf,
+  hasPath,
+  isEmptySet,
+} from "../../core/ownership/fields/field-set.ts";
+import type { FieldPath } from "../../core/ownership/fields/path.ts";
 import { isKnownVersion } from "./current-managers.ts";
 import { type Manager, type Managers, managerIdentity } from "./field-manager.ts";
 import { fieldPathOf } from "./field-path-of.ts";

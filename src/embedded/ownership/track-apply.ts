@@ -1,6 +1,6 @@
 import { type JsonObject, textAt, valueAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import { differenceSets, isEmptySet } from "../../core/ownership/field-set.ts";
+import { differenceSets, isEmptySet } from "../../core/ownership/fields/field-set.ts";
 import { badRequest } from "../refusals.ts";
 import { StatusError } from "../status-error.ts";
 import { type Conflict, conflictError } from "./conflict-error.ts";

@@ -1,4 +1,4 @@
-import { EMPTY_SET, type FieldSet, fieldSetOf } from "../../core/ownership/field-set.ts";
+import { EMPTY_SET, type FieldSet, fieldSetOf } from "../../core/ownership/fields/field-set.ts";
 import { excludePaths } from "./exclude-paths.ts";
 import { fieldPathOf } from "./field-path-of.ts";
 import type { TrackedResource } from "./tracked-resource.ts";

@@ -1,4 +1,4 @@
-import type { PageNode } from "../page-node.ts";
+import type { PageNode } from "../html/node.ts";
 
 /** What the server sends when the page has changed. */
 interface FrameMessage {

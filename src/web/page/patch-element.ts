@@ -1,4 +1,4 @@
-import type { KeptNode, PageChild, PageNode } from "../page-node.ts";
+import type { KeptNode, PageChild, PageNode } from "../html/node.ts";
 
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);

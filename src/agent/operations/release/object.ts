@@ -4,7 +4,7 @@ import type { ReleasedObject } from "../../../core/documents/release-document.ts
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import { type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import { planLetGo } from "../../../core/ownership/plan-let-go.ts";
+import { planLetGo } from "../../../core/ownership/release.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 

@@ -21,8 +21,7 @@ import {
   objectKey,
   parseObjectId,
 } from "../../../core/object/object-id.ts";
-import { isOwnEntry } from "../../../core/ownership/is-own-entry.ts";
-import { readManagerEntries } from "../../../core/ownership/read-manager-entries.ts";
+import { isOwnEntry, readManagerEntries } from "../../../core/ownership/fields/manager-entry.ts";
 import { modeOf } from "../../../core/plan/model/mode.ts";
 import { checkOutAll } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";

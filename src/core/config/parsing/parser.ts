@@ -1,5 +1,5 @@
 import type { Parsed, Problem } from "../../base/problem.ts";
-import type { FightRules } from "../../drift/fight.ts";
+import type { FightRules } from "../../drift/fights/fight.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import type {
   AgentConfig,

@@ -1,6 +1,8 @@
-import { describeStays } from "../../drift/describe-stays.ts";
+import { describeStays } from "../../drift/remaining-fields.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
+import { findCoOwners } from "../../ownership/co-owners.ts";
+import { findHusks, findRemovedPaths } from "../../ownership/dropped-paths.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -8,18 +10,17 @@ import {
   leavesOf,
   unionAll,
   unionSets,
-} from "../../ownership/field-set.ts";
-import { findCoOwners } from "../../ownership/find-co-owners.ts";
-import { findHusks } from "../../ownership/find-husks.ts";
-import { findRemovedPaths } from "../../ownership/find-removed-paths.ts";
-import { findTakenPaths } from "../../ownership/find-taken-paths.ts";
-import { formatPath } from "../../ownership/format-path.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import type { ManagerEntry } from "../../ownership/manager-entry.ts";
-import { isNeverTouched } from "../../ownership/never-touched.ts";
-import { type Move, planTransfer } from "../../ownership/plan-transfer.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import { findOwnedReleases } from "../../released/find-owned-releases.ts";
+} from "../../ownership/fields/field-set.ts";
+import {
+  isOwnEntry,
+  type ManagerEntry,
+  readManagerEntries,
+} from "../../ownership/fields/manager-entry.ts";
+import { formatPath } from "../../ownership/fields/path.ts";
+import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
+import { findTakenPaths } from "../../ownership/taken-paths.ts";
+import { type Move, planTransfer } from "../../ownership/transfer.ts";
+import { findOwnedReleases } from "../../released/released-path.ts";
 import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { DriftDecision } from "../drift/detection.ts";

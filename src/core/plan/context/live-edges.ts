@@ -8,10 +8,9 @@ import { isFoundByLabels } from "../../graph/structure/edges.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { FieldPath } from "../../ownership/field-path.ts";
-import { hasPath } from "../../ownership/field-set.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
+import { hasPath } from "../../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../../ownership/fields/path.ts";
 import { isOfSibling } from "../model/look.ts";
 import type { World } from "./world.ts";
 

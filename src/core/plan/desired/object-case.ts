@@ -8,12 +8,11 @@ import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
-import type { FieldPath } from "../../ownership/field-path.ts";
-import { hasPath } from "../../ownership/field-set.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import { isLetGo } from "../../ownership/let-go-mark.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import { findReleased, type Released, type ReleaseGrounds } from "../../released/find-released.ts";
+import { hasPath } from "../../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../../ownership/fields/path.ts";
+import { isLetGo } from "../../ownership/release.ts";
+import { findReleased, type Released, type ReleaseGrounds } from "../../released/releases.ts";
 import {
   type Look,
   manifestAtKey,

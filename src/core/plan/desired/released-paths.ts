@@ -1,15 +1,14 @@
-import { shapeOf } from "../../drift/merge-shape.ts";
 import type { Lint, Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject } from "../../object/json.ts";
-import { isEmptySet } from "../../ownership/field-set.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import { resolvePath } from "../../ownership/resolve-path.ts";
-import { describeRelease } from "../../released/describe-release.ts";
-import { findOwnedReleases } from "../../released/find-owned-releases.ts";
-import type { Released, ReleaseGrounds } from "../../released/find-released.ts";
-import { indexAutoscalers, isAutoscaler } from "../../released/index-autoscalers.ts";
-import { replaceReleased } from "../../released/replace-released.ts";
+import { isEmptySet } from "../../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import { shapeOf } from "../../ownership/fields/merge-shape.ts";
+import { resolvePath } from "../../ownership/fields/resolution.ts";
+import { indexAutoscalers, isAutoscaler } from "../../released/autoscalers.ts";
+import { describeRelease } from "../../released/lints.ts";
+import { findOwnedReleases } from "../../released/released-path.ts";
+import type { Released, ReleaseGrounds } from "../../released/releases.ts";
+import { replaceReleased } from "../../released/replacement.ts";
 import type { Desired, Look, StackRules } from "../model/look.ts";
 import { buildIntent, type Intent, labelBody, type Stamp, stampBody } from "./intent.ts";
 

@@ -8,8 +8,8 @@ import {
 } from "../../object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import type { FieldPath } from "../../ownership/field-path.ts";
-import { resolvePath } from "../../ownership/resolve-path.ts";
+import type { FieldPath } from "../../ownership/fields/path.ts";
+import { resolvePath } from "../../ownership/fields/resolution.ts";
 import type { Intent } from "./intent.ts";
 import type { ObjectCase } from "./object-case.ts";
 

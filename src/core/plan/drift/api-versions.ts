@@ -1,10 +1,10 @@
-import type { FoundDrift } from "../../drift/drift-scene.ts";
+import type { FoundDrift } from "../../drift/context.ts";
 import { type JsonObject, textAt } from "../../object/json.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { Sighting } from "../../object/sighting.ts";
-import { isOfMainResource } from "../../ownership/foreign-rules.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import type { VersionReadings } from "../../ownership/rebase-paths.ts";
+import type { VersionReadings } from "../../ownership/api-versions.ts";
+import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import { isOfMainResource } from "../../ownership/rules/allow-rules.ts";
 import { ask, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 

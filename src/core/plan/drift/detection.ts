@@ -1,17 +1,19 @@
+import { isCertainlyAdded } from "../../drift/certain-additions.ts";
+import type { DriftInput, FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
-import type { DriftInput, FoundDrift } from "../../drift/drift-scene.ts";
-import { type DriftFinding, findDrift } from "../../drift/find-drift.ts";
-import { isCertainlyAdded } from "../../drift/is-certainly-added.ts";
+import { type DriftFinding, findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
 import { isJsonEqual, type JsonObject } from "../../object/json.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
-import type { FieldPath } from "../../ownership/field-path.ts";
-import { EMPTY_SET, type FieldSet, unionAll } from "../../ownership/field-set.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import type { ManagerEntry } from "../../ownership/manager-entry.ts";
-import type { Move } from "../../ownership/plan-transfer.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
-import type { VersionReadings } from "../../ownership/rebase-paths.ts";
+import type { VersionReadings } from "../../ownership/api-versions.ts";
+import { EMPTY_SET, type FieldSet, unionAll } from "../../ownership/fields/field-set.ts";
+import {
+  isOwnEntry,
+  type ManagerEntry,
+  readManagerEntries,
+} from "../../ownership/fields/manager-entry.ts";
+import type { FieldPath } from "../../ownership/fields/path.ts";
+import type { Move } from "../../ownership/transfer.ts";
 import { ask, type World } from "../context/world.ts";
 import type { Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

@@ -1,11 +1,11 @@
-import { attributeSeen } from "../../drift/attribute-seen.ts";
-import { attributeTransferred } from "../../drift/attribute-transferred.ts";
-import { chooseRevertTime, type RevertTime } from "../../drift/choose-revert-time.ts";
+import { attributeTransferred } from "../../drift/attribution.ts";
+import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
-import type { FoundDrift } from "../../drift/drift-scene.ts";
-import type { ObjectFights, Taking } from "../../drift/fight.ts";
-import { isNeverStopped } from "../../drift/is-never-stopped.ts";
-import { noteTaken } from "../../drift/note-fights.ts";
+import type { ObjectFights, Taking } from "../../drift/fights/fight.ts";
+import { noteTaken } from "../../drift/fights/history.ts";
+import { chooseRevertTime, type RevertTime } from "../../drift/fights/revert-time.ts";
+import { isNeverStopped } from "../../drift/fights/security-fields.ts";
+import { attributeSeen } from "../../drift/seen-edits.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
 import { isInScope } from "../policy/revert-request.ts";

@@ -1,11 +1,11 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { maskCredentials, shortText } from "../../base/masking.ts";
 import { parseTime } from "../../base/time.ts";
-import { attribute } from "../../drift/attribute.ts";
+import { attribute } from "../../drift/attribution.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { hasPath } from "../../ownership/field-set.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
+import { hasPath } from "../../ownership/fields/field-set.ts";
+import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 
 /** A person's word on a live object: hands off. */
 export interface Skip {

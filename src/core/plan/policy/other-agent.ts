@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { hasPath } from "../../ownership/field-set.ts";
-import { readEntriesOf } from "../../ownership/read-manager-entries.ts";
+import { hasPath } from "../../ownership/fields/field-set.ts";
+import { readEntriesOf } from "../../ownership/fields/manager-entry.ts";
 
 /** A tool that syncs objects by itself, and whose mark is on this one. */
 export interface OtherAgent {

@@ -3,9 +3,8 @@ import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import { isLetGo } from "../../ownership/let-go-mark.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
+import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import { isLetGo } from "../../ownership/release.ts";
 import {
   type EarlierManifest,
   type Look,

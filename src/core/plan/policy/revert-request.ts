@@ -1,13 +1,12 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { maskCredentials, shortText } from "../../base/masking.ts";
-import { attribute } from "../../drift/attribute.ts";
-import type { FoundDrift } from "../../drift/drift-scene.ts";
+import { attribute } from "../../drift/attribution.ts";
+import type { FoundDrift } from "../../drift/context.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
-import { hasPath } from "../../ownership/field-set.ts";
-import { isOwnEntry } from "../../ownership/is-own-entry.ts";
-import { isLetGoMark } from "../../ownership/let-go-mark.ts";
-import { readManagerEntries } from "../../ownership/read-manager-entries.ts";
+import { hasPath } from "../../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
+import { isLetGoMark } from "../../ownership/release.ts";
 import type { ObjectMemory, StackRules } from "../model/look.ts";
 import type { ChosenMode } from "../model/mode.ts";
 

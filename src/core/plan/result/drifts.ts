@@ -1,12 +1,12 @@
 import { showText } from "../../base/masking.ts";
 import { showPath } from "../../documents/redaction.ts";
 import type { ConditionStatus } from "../../documents/status-document.ts";
+import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
-import type { FoundDrift } from "../../drift/drift-scene.ts";
-import { type LeftPlaces, type ListedFight, listFights } from "../../drift/list-fights.ts";
+import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
 import { explainFight } from "../../messages/drift.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
-import { resolvePath } from "../../ownership/resolve-path.ts";
+import { resolvePath } from "../../ownership/fields/resolution.ts";
 import { isLeftAlone } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { isToRevert } from "../drift/detection.ts";

@@ -1,9 +1,9 @@
 import type { Lint } from "../../manifest/manifest.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import { matchesSegment } from "../../ownership/match-pattern.ts";
-import { nameAllowRule } from "../../ownership/name-allow-rule.ts";
-import { nameIgnoreRule } from "../../released/name-ignore-rule.ts";
+import { matchesSegment } from "../../ownership/fields/pattern.ts";
+import { nameAllowRule } from "../../ownership/rules/allow-rules.ts";
+import { nameIgnoreRule } from "../../released/ignore-rule.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
 

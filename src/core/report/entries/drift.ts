@@ -4,8 +4,8 @@ import { compareText } from "../../base/text.ts";
 import { redactValue, showPath } from "../../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../../documents/status-document.ts";
 import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
-import type { FightRules, ObjectFights } from "../../drift/fight.ts";
-import { type LeftPlaces, type ListedFight, listFights } from "../../drift/list-fights.ts";
+import type { FightRules, ObjectFights } from "../../drift/fights/fight.ts";
+import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
 import { objectKey } from "../../object/object-id.ts";
 
 interface ToldDrift {

@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { attributeSeen } from "../../../../src/core/drift/attribute-seen.ts";
 import type { Drift } from "../../../../src/core/drift/drift.ts";
-import { noteEdits, type SeenEdit } from "../../../../src/core/drift/seen-edits.ts";
+import { attributeSeen, noteEdits, type SeenEdit } from "../../../../src/core/drift/seen-edits.ts";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { managed, rawEntry } from "../../../support/managed-object.ts";
 

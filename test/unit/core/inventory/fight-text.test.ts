@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { utf8Size } from "../../../../src/core/base/encoding.ts";
-import type { ObjectFights } from "../../../../src/core/drift/fight.ts";
+import type { ObjectFights } from "../../../../src/core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../../../src/core/inventory/fight-text.ts";
 import { every, HOUR_MS, playFight } from "../../../support/play-fight.ts";
 

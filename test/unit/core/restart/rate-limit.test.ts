@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { NO_FIGHTS } from "../../../../src/core/drift/fight.ts";
+import { NO_FIGHTS } from "../../../../src/core/drift/fights/fight.ts";
 import {
   findPutOff,
   listSlowed,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { FieldPath, PathElement } from "../../../../../src/core/ownership/field-path.ts";
+import type { FieldPath, PathElement } from "../../../../../src/core/ownership/fields/path.ts";
 import { withoutPlaces } from "../../../../../src/core/plan/desired/request-body.ts";
 import { yaml } from "../../../../support/graph-builders.ts";
 

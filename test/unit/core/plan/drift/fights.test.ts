@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fight.ts";
+import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { decide } from "../../../../support/decide.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { AllowRule } from "../../../../../src/core/ownership/foreign-rules.ts";
+import type { AllowRule } from "../../../../../src/core/ownership/rules/allow-rules.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
 import { manifest, yaml } from "../../../../support/graph-builders.ts";

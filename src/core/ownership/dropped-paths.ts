@@ -1,0 +1,33 @@
+import type { JsonObject } from "../object/json.ts";
+import {
+  type FieldSet,
+  fieldSetOf,
+  filterSet,
+  isEmptySet,
+  sortedNodes,
+} from "./fields/field-set.ts";
+import type { FieldPath } from "./fields/path.ts";
+import { setsPath } from "./fields/resolution.ts";
+
+/** The paths that we own and an intent no longer sets: what its apply takes away, unless somebody else owns them too. */
+export function findRemovedPaths(owned: FieldSet, intent: JsonObject): FieldSet {
+  return filterSet(owned, (path) => !setsPath(intent, path));
+}
+
+/**
+ * The maps and lists of which we own contents and which an intent no longer sets at all. Whoever owns such a place itself
+ * would keep it without contents: as an empty map, or as a null that the schema of a custom resource refuses.
+ */
+export function findHusks(owned: FieldSet, intent: JsonObject): FieldSet {
+  return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(intent, path)));
+}
+
+function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
+  return sortedNodes(set).flatMap((node) => {
+    const path = [...prefix, node.element];
+    if (isEmptySet(node.children)) return [];
+    // An item of a list is owned or not like a value.
+    const own = node.element.kind === "field" ? [path] : [];
+    return [...own, ...containersOf(node.children, path)];
+  });
+}

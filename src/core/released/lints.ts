@@ -1,0 +1,53 @@
+import type { Lint, Manifest } from "../manifest/manifest.ts";
+import { kindKey, objectKey } from "../object/object-id.ts";
+import { readablePath } from "../object/pointer.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import { AUTOSCALERS, indexAutoscalers } from "./autoscalers.ts";
+import { findReleased, type Released } from "./releases.ts";
+import { type ReleasedPlace, replaceReleased } from "./replacement.ts";
+
+/** What the author of a manifest should know of its released paths. */
+export function describeRelease(
+  { id, place }: Manifest,
+  { atomic }: Released,
+  places: readonly ReleasedPlace[],
+): readonly Lint[] {
+  const where = `${place.file}:${place.line}:${place.column}`;
+  const object = objectKey(id);
+  const set = places.map(({ path, by }) => {
+    const named = `${readablePath(formatPath(path))} of ${object}`;
+    const who =
+      by.by === "ignore"
+        ? "an ignore rule covers it"
+        : `${by.holder} sets it; remove it from the manifest`;
+    return `${named} is applied only when the object is created: ${who}`;
+  });
+  const whole = atomic.map(
+    ({ rule, place: above }) =>
+      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,
+  );
+  return [...new Set([...set, ...whole])].map((what) => ({ where, what }));
+}
+
+/** Namespaces in which nobody can tell which autoscalers there are. */
+export function describeUnlisted(unlisted: ReadonlyMap<string, string>): readonly Lint[] {
+  const kind = kindKey(AUTOSCALERS.horizontal);
+  return [...unlisted].map(([namespace, reason]) => ({
+    where: `${kind}/${namespace}`,
+    what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
+  }));
+}
+
+/**
+ * Manifests that set replicas although an autoscaler in Git sets them, too: what is known without a cluster of what a plan says.
+ */
+export function findScaledInGit(manifests: readonly Manifest[]): readonly Lint[] {
+  const autoscalers = indexAutoscalers(manifests.map(({ body }) => body));
+  const grounds = { autoscalers, unlisted: new Map<string, string>(), ignore: [], nowMs: 0 };
+  return manifests.flatMap((manifest) => {
+    const { id, body } = manifest;
+    const released = findReleased({ id, body, live: undefined }, grounds);
+    const how = { released: released.paths, shape: undefined, choose: () => undefined };
+    return describeRelease(manifest, released, replaceReleased(body, how).places);
+  });
+}

@@ -1,0 +1,34 @@
+import { createHash } from "node:crypto";
+import { shortCommit } from "../../core/base/text.ts";
+import { type Content, element, type PageNode } from "./node.ts";
+
+/** A short `id` for an element about something whose name has any length and characters: the same for the same texts. */
+export function anchor(kind: string, ...texts: readonly string[]): string {
+  const digest = createHash("sha256").update(JSON.stringify(texts)).digest("base64url");
+  return `${kind}-${digest.slice(0, 16)}`;
+}
+
+/** A commit as people read it; the whole one is its title. */
+export function commitElement(commit: string): PageNode {
+  return element("code", { title: commit === "" ? undefined : commit }, shortCommit(commit));
+}
+
+/**
+ * How long ago something was, as an element that the browser keeps current; the exact time is its title.
+ *
+ * @param at RFC 3339. Something else is shown as it is.
+ */
+export function timeElement(at: string): Content {
+  const atMs = Date.parse(at);
+  if (Number.isNaN(atMs)) return at;
+  const datetime = new Date(atMs).toISOString();
+  return element("time", { datetime, title: utcText(atMs), "data-age": "" });
+}
+
+/** A moment for people, in whole seconds: `2026-01-31 12:00:00 UTC`. */
+export function utcText(atMs: number): string {
+  return new Date(atMs)
+    .toISOString()
+    .replace("T", " ")
+    .replace(/\.\d+Z$/, " UTC");
+}

@@ -1,0 +1,143 @@
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import { ListenError, type ListenErrorCode } from "../../core/base/errors.ts";
+import type { Listen } from "../../core/config/agent-config.ts";
+
+export interface ListenerOptions {
+  readonly listen: Listen;
+  /** The key of the config that sets the address, for messages: `agent.page`. */
+  readonly key: string;
+  readonly connectionsMax?: number;
+  /** From the first byte of a request to the last of its body, in milliseconds: then it is cut. */
+  readonly requestMs?: number;
+  readonly respond: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+}
+
+export interface RunningServer {
+  /** The one that was chosen, when the config says 0. */
+  readonly port: number;
+  close(): Promise<void>;
+}
+
+const LIMITS = {
+  connections: 100,
+  headerBytes: 8 * 1024,
+  headersMs: 5000,
+  requestMs: 10_000,
+  idleMs: 5000,
+  /** How often the time limits are looked at. */
+  checkMs: 1000,
+  /** Connections that did not end by then are cut. */
+  closeMs: 1000,
+} as const;
+
+/** Listens for requests, with limits on their number, size and time. Throws `ListenError`. */
+export async function startListener(options: ListenerOptions): Promise<RunningServer> {
+  const { requestMs = LIMITS.requestMs, connectionsMax = LIMITS.connections, respond } = options;
+  const server = createServer(
+    {
+      maxHeaderSize: LIMITS.headerBytes,
+      headersTimeout: Math.min(LIMITS.headersMs, requestMs),
+      requestTimeout: requestMs,
+      keepAliveTimeout: LIMITS.idleMs,
+      connectionsCheckingInterval: LIMITS.checkMs,
+    },
+    (request, response) => void respond(request, response),
+  );
+  limitConnections(server, connectionsMax);
+  await listenOn(server, options);
+  return { port: portOf(server.address()), close: async () => closeServer(server) };
+}
+
+async function listenOn(server: Server, { listen, key }: ListenerOptions): Promise<void> {
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", (error) => reject(translate(error, { listen, key })));
+    server.listen({ host: listen.host, port: listen.port }, () => {
+      server.removeAllListeners("error");
+      resolve();
+    });
+  });
+}
+
+const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why: string }> =
+  new Map([
+    ["EADDRINUSE", { code: "port-in-use", why: "the address is already in use" }],
+    [
+      "EACCES",
+      {
+        code: "port-forbidden",
+        why: "permission denied (ports below 1024 are privileged)",
+      },
+    ],
+    [
+      "EADDRNOTAVAIL",
+      { code: "no-such-address", why: "the address is not available on this machine" },
+    ],
+    ["ENOTFOUND", { code: "no-such-address", why: "the host name does not resolve" }],
+    ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
+  ]);
+
+function translate(error: Error, { listen, key }: Pick<ListenerOptions, "listen" | "key">): Error {
+  const known = CODES.get("code" in error ? error.code : undefined);
+  if (known === undefined) return error;
+  const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
+  const message = `Cannot listen on ${host}:${listen.port}: ${known.why}; change ${key} in the configuration.`;
+  return new ListenError(known.code, message, error);
+}
+
+async function closeServer(server: Server): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const cut = setTimeout(() => server.closeAllConnections(), LIMITS.closeMs);
+    server.close(() => {
+      clearTimeout(cut);
+      resolve();
+    });
+    server.closeIdleConnections();
+  });
+}
+
+function portOf(address: AddressInfo | string | null): number {
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+/**
+ * Holds a server to a number of connections. Over it, the one that has waited longest without a whole request goes: clients that
+ * open connections and send nothing, or a body byte by byte, keep nobody out. While all are being answered, the new one goes.
+ */
+function limitConnections(server: Server, connectionsMax: number): void {
+  /** In the order in which they began to wait. */
+  const waiting = new Set<Socket>();
+  /** Requests that are being answered: a client may send the next ones before it has the answer to the first. */
+  const answered = new WeakMap<Socket, number>();
+  let count = 0;
+  server.on("connection", (socket: Socket) => {
+    count += 1;
+    socket.on("close", () => {
+      count -= 1;
+      waiting.delete(socket);
+    });
+    waiting.add(socket);
+    if (count <= connectionsMax) return;
+    const [longest = socket] = waiting;
+    waiting.delete(longest);
+    longest.destroy();
+  });
+  server.on("request", (request: IncomingMessage, response: ServerResponse) => {
+    const { socket } = request;
+    waiting.delete(socket);
+    if (hasBody(request)) {
+      waiting.add(socket);
+      request.once("end", () => waiting.delete(socket));
+    }
+    answered.set(socket, (answered.get(socket) ?? 0) + 1);
+    response.on("close", () => {
+      const left = (answered.get(socket) ?? 1) - 1;
+      answered.set(socket, left);
+      if (left === 0 && !socket.destroyed) waiting.add(socket);
+    });
+  });
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
+}

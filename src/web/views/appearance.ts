@@ -1,0 +1,38 @@
+import type { ObjectStatus, Phase } from "../../core/documents/status-document.ts";
+import { PHASE_NAMES } from "../../core/messages/objects.ts";
+import type { IconName } from "../html/icon.ts";
+
+/** What a person who looks at many objects wants to tell apart. */
+export type ObjectGroup = "stalled" | "held" | "moving" | "ready";
+
+export interface ObjectLook {
+  readonly word: string;
+  readonly icon: IconName;
+  readonly group: ObjectGroup;
+}
+
+const LOOKS: Readonly<Record<Phase, ObjectLook>> = {
+  Pending: { word: PHASE_NAMES.Pending, icon: "clock", group: "moving" },
+  DelayingChanges: { word: PHASE_NAMES.DelayingChanges, icon: "pause", group: "held" },
+  ApplyingChanges: { word: PHASE_NAMES.ApplyingChanges, icon: "rolling", group: "moving" },
+  Ready: { word: PHASE_NAMES.Ready, icon: "ready", group: "ready" },
+  Stalled: { word: PHASE_NAMES.Stalled, icon: "cross", group: "stalled" },
+  Done: { word: PHASE_NAMES.Done, icon: "ready", group: "ready" },
+  Skipped: { word: PHASE_NAMES.Skipped, icon: "dash", group: "ready" },
+  Pruning: { word: PHASE_NAMES.Pruning, icon: "trash", group: "moving" },
+};
+
+/** The names of the phases in a group. */
+export function phasesOf(group: ObjectGroup): string {
+  return Object.values(LOOKS)
+    .filter((look) => look.group === group)
+    .map(({ word }) => word)
+    .join(", ");
+}
+
+/** How an object's phase is shown. Whatever has a blocker is held, also when nothing of it is in the cluster yet. */
+export function objectLook({ phase, blockers }: ObjectStatus): ObjectLook {
+  const look = LOOKS[phase];
+  const isHeld = blockers.length > 0 && look.group !== "stalled";
+  return isHeld ? { ...look, group: "held" } : look;
+}

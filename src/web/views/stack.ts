@@ -1,0 +1,121 @@
+import { shortCommit } from "../../core/base/text.ts";
+import { describeState, type StateInWords } from "../../core/messages/stack-state.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { describeRef, followsBranch } from "../../core/source/ref.ts";
+import { anchor, commitElement, timeElement } from "../html/elements.ts";
+import { type IconName, icon } from "../html/icon.ts";
+import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { renderBoard } from "./board.ts";
+import { renderFaults } from "./errors.ts";
+import { renderFindings } from "./findings.ts";
+import { renderPasses } from "./passes.ts";
+import { openScene } from "./stack-context.ts";
+
+const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
+  good: "ready",
+  bad: "alert",
+  wait: "rolling",
+};
+
+/** The state of a stack as its heading and the overview tell it. Before the first pass it is only being looked at. */
+export function stackState({ status, lookedAt }: PageStack): StateInWords {
+  return lookedAt === ""
+    ? { text: "reading the repository and the cluster", tone: "wait" }
+    : describeState(status);
+}
+
+/** The state with its icon. */
+export function stateLine(stack: PageStack): Content {
+  const { text, tone } = stackState(stack);
+  return element(
+    "span",
+    { class: "state", "data-tone": tone },
+    icon(ICONS[tone]),
+    element("span", {}, text),
+  );
+}
+
+/** One stack with all that is known of it. */
+export function renderStack(stack: PageStack): PageNode {
+  const { name, objects } = stack.status;
+  const heading = anchor("stack-name", name);
+  const scene = openScene(stack);
+  return element(
+    "section",
+    { id: anchor("stack", name), class: "stack", "aria-labelledby": heading },
+    element(
+      "header",
+      { class: "stack-head" },
+      element("h2", { id: heading }, name),
+      stateLine(stack),
+      renderFacts(stack),
+    ),
+    renderFaults(scene),
+    objects.length === 0 ? renderEmpty(stack) : renderBoard(scene),
+    element(
+      "div",
+      { class: "columns" },
+      element("div", { class: "column" }, renderFindings(scene)),
+      element("div", { class: "column" }, renderPasses(scene)),
+    ),
+  );
+}
+
+function renderFacts({ status, source, mode, lookedAt }: PageStack): PageNode {
+  const { revision, tip, writes } = status;
+  return element(
+    "dl",
+    { class: "facts" },
+    fact("Commit", commitElement(revision)),
+    tip === revision || tip === ""
+      ? undefined
+      : fact("Latest", commitElement(tip), " (not active)"),
+    fact(
+      "Source",
+      `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
+    ),
+    mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
+    fact("Writes since startup", String(writes)),
+    fact("Last checked", ...(lookedAt === "" ? ["not yet"] : [timeElement(lookedAt), " ago"])),
+  );
+}
+
+function modeNote(mode: PageStack["mode"], { objects }: PageStack["status"]): readonly string[] {
+  if (mode !== "observe") return [];
+  const hasOthers = objects.some((each) => each.mode !== undefined && each.mode !== mode);
+  return [hasOthers ? " (except for objects with another mode)" : " (nothing is written)"];
+}
+
+function fact(name: string, ...content: readonly Content[]): PageNode {
+  return element("div", {}, spaced(element("dt", {}, name), element("dd", {}, content)));
+}
+
+/** What to do when there is nothing to show. */
+function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
+  const place = source.path === "." ? "" : ` under ${source.path}`;
+  if (lookedAt === "") {
+    return emptyNote(
+      "Loading",
+      `Lockstep is fetching ${describeRef(source)} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
+    );
+  }
+  if (status.revision === "") {
+    return emptyNote(
+      "No active revision yet",
+      status.tip === ""
+        ? `No commit of ${describeRef(source)} of ${source.url} has been read yet. Push one, or correct ${followsBranch(source) ? "source.url and source.branch" : "the source"} in the configuration.`
+        : "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
+    );
+  }
+  const advice = followsBranch(source)
+    ? `Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`
+    : "Check source.path in the configuration.";
+  return emptyNote(
+    "No objects",
+    `Commit ${shortCommit(status.revision)} has no manifests${place}. ${advice}`,
+  );
+}
+
+function emptyNote(title: string, text: string): PageNode {
+  return element("section", { class: "empty" }, element("h3", {}, title), element("p", {}, text));
+}

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { pathsOf } from "../../../../src/core/ownership/fields/field-set.ts";
+import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
+import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
+import { findTakenPaths } from "../../../../src/core/ownership/taken-paths.ts";
+import { managed, rawEntry } from "../../../support/managed-object.ts";
+
+const LIVE = managed({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } }, [
+  rawEntry("k9s", { "f:data": { "f:a": {}, "f:z": {} } }),
+  rawEntry("helm/Apply", { "f:data": { "f:b": {} } }),
+  { ...rawEntry("scaler", { "f:data": { "f:c": {} } }), subresource: "scale" },
+]);
+const INTENT = { data: { a: "1", b: "1", c: "1" } };
+
+test.each([
+  {
+    what: "what an update or an apply owns of the intent",
+    left: "",
+    taken: ["/data/a", "/data/b"],
+  },
+  { what: "but what is left alone", left: "/data/a", taken: ["/data/b"] },
+])("$what; never what came through scale, nor an addition", ({ left, taken }) => {
+  const found = findTakenPaths(
+    readManagerEntries(LIVE).entries,
+    INTENT,
+    (path) => formatPath(path) === left,
+  );
+  expect(pathsOf(found).map(formatPath)).toEqual(taken);
+});
