@@ -1,9 +1,9 @@
 import { defineConfig } from "vitest/config";
 import { bundleStory } from "./test/simulation/bundle-story.ts";
-import { SummaryReporter } from "./test/support/summary-reporter.ts";
+import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
 
 const COMMON = {
-  setupFiles: ["test/support/property-seed.ts"],
+  setupFiles: ["test/support/runner/property-seed.ts"],
   testTimeout: 60_000,
   hookTimeout: 120_000,
   // No test mocks a module, and importing the sources again for each file takes longer than most tests.

@@ -12,17 +12,17 @@ import {
   valueAt,
 } from "../../src/core/object/json.ts";
 import { takeDice } from "../simulation/dice.ts";
-import { drawEdits, type MadeEdit, patchOf, styledFiles } from "../support/adopted-stack.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { type GiteaClone, openGiteaClone } from "../support/gitea-clone.ts";
-import { type GiteaStack, openGiteaStack, settle } from "../support/gitea-stack.ts";
-import { type Target, targetOf } from "../support/kube-client.ts";
-import { type MovableClock, movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { untilSeen } from "../support/until-seen.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { type Target, targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { type GiteaClone, openGiteaClone } from "../support/forge/gitea-clone.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { drawEdits, type MadeEdit, patchOf, styledFiles } from "../support/stack/adopted-stack.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { type GiteaStack, openGiteaStack, settle } from "../support/stack/gitea-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { type MovableClock, movableClock } from "../support/time/movable-clock.ts";
 
 const EVERY_MS = 1_000;
 const BATCHES = 5;

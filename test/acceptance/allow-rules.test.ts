@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { objectAt } from "../../src/core/object/json.ts";
-import { manifestFiles, service, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, service, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const RULES = [
   "{ manager: exact }",

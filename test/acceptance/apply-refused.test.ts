@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { denyForbiddenSettings } from "../support/deny-by-policy.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { denyForbiddenSettings } from "../support/cluster/deny-by-policy.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -10,10 +10,10 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const TWICE: JsonObject = deployment("web", {
   pod: {

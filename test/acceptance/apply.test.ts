@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import { listAt, textAt, valueAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { writesSince } from "../support/follow-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
 import {
   deployment,
   idIn,
@@ -10,12 +11,11 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { entriesOf, ownedPaths, ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf, ownedPaths, ownersOf } from "../support/ownership/managed-fields.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** What every object of ours carries besides what Git says. */
 const OUR_MARKS = [

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { blameObject } from "../../src/agent/operations/blame.ts";
 import { findDifferences } from "../../src/agent/operations/preview.ts";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { entryOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { entryOf } from "../support/ownership/managed-fields.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const COLOURS = settings("colours", { sky: "blue", sea: "green", sun: "red" });
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { DriftStatus, StackStatus } from "../../src/core/documents/status-document.ts";
-import { drawHistory } from "../support/draw-history.ts";
-import { type FieldRecord, judgeNames } from "../support/field-record.ts";
-import { idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { playHistory } from "../support/play-history.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { idIn, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { drawHistory } from "../support/ownership/draw-history.ts";
+import { type FieldRecord, judgeNames } from "../support/ownership/field-record.ts";
+import { playHistory } from "../support/ownership/play-history.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** Seeds to play: `ATTRIBUTION_SEEDS=7` or `0-299`. */
 function seeds(): readonly number[] {

@@ -4,13 +4,13 @@ import { renderBlame } from "../../src/cli/commands/blame.ts";
 import { renderJson } from "../../src/cli/output/json.ts";
 import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import type { Json, JsonObject } from "../../src/core/object/json.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { type Target } from "../support/kube-client.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { autoscaler, scale, synced, web } from "../support/released-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { type Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { autoscaler, scale, synced, web } from "../support/drift/released-scene.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** What `blame` prints of an object, the head first, without ages. */
 async function blamed(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {

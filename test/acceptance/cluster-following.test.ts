@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { CONFIG_MAPS, configMap, namesIn } from "../support/config-maps.ts";
-import { connectTestCluster } from "../support/connect-test-cluster.ts";
-import { eventually } from "../support/eventually.ts";
-import { admin, describeReal, freshNamespace, takeUser } from "../support/real-cluster.ts";
+import { CONFIG_MAPS, configMap, namesIn } from "../support/cluster/config-maps.ts";
+import { connectTestCluster } from "../support/cluster/connect-test-cluster.ts";
+import { admin, describeReal, freshNamespace, takeUser } from "../support/cluster/real-cluster.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 describeReal("ClusterPort on a real API server", () => {
   describe("a following", () => {

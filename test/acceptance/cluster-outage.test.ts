@@ -9,11 +9,11 @@ import {
   configMapRef,
   namesIn,
   refusalOf,
-} from "../support/config-maps.ts";
-import { eventually } from "../support/eventually.ts";
-import { KubeClient } from "../support/kube-client.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { SILENT_LOG, SYSTEM_CLOCK } from "../support/system-ports.ts";
+} from "../support/cluster/config-maps.ts";
+import { KubeClient } from "../support/cluster/kube-client.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { SILENT_LOG, SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 
 describeReal("ClusterPort when the API server goes and comes", () => {
   let plane: ControlPlane;

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { CONFIG_MAPS, configMap, configMapRef } from "../support/config-maps.ts";
-import { connectTestCluster } from "../support/connect-test-cluster.ts";
-import { admin, describeReal, freshNamespace, takeUser } from "../support/real-cluster.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { CONFIG_MAPS, configMap, configMapRef } from "../support/cluster/config-maps.ts";
+import { connectTestCluster } from "../support/cluster/connect-test-cluster.ts";
+import { admin, describeReal, freshNamespace, takeUser } from "../support/cluster/real-cluster.ts";
 
 describeReal("ClusterPort on a real API server", () => {
   describe("kinds", () => {

@@ -1,10 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { listAt, numberAt, textAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { configMap, configMapRef, guarded, managersOf, refusalOf } from "../support/config-maps.ts";
-import { connectTestCluster } from "../support/connect-test-cluster.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import {
+  configMap,
+  configMapRef,
+  guarded,
+  managersOf,
+  refusalOf,
+} from "../support/cluster/config-maps.ts";
+import { connectTestCluster } from "../support/cluster/connect-test-cluster.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
 
 describeReal("ClusterPort on a real API server", () => {
   describe("writes", () => {

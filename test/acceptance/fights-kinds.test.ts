@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   briefFights,
   contestOf,
@@ -7,10 +9,8 @@ import {
   MINUTE_MS,
   openFight,
   take,
-} from "../support/fight-scene.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { idIn, service, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+} from "../support/drift/fight-scene.ts";
+import { idIn, service, settings, targetIn } from "../support/manifests/kube-manifests.ts";
 
 const BUDGET = ["fights: { budget: 3 }"];
 

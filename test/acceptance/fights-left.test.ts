@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { explainFight } from "../../src/core/messages/drift.ts";
 import { numberAt, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   contestOf,
   type FightScene,
@@ -10,13 +11,12 @@ import {
   MINUTE_MS,
   openFight,
   take,
-} from "../support/fight-scene.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, settings, targetIn } from "../support/kube-manifests.ts";
-import { label } from "../support/person-words.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/drift/fight-scene.ts";
+import { label } from "../support/kubectl/person-words.ts";
+import { idIn, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const FILE = "0/configmap-colours.yaml";

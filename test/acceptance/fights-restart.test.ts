@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   briefFights,
   contestOf,
@@ -11,12 +12,11 @@ import {
   objectWrites,
   openFight,
   take,
-} from "../support/fight-scene.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/drift/fight-scene.ts";
+import { idIn, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const CALM = settings("calm", { sea: "green" });

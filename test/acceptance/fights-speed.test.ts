@@ -1,12 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { contestOf, look, MINUTE_MS, openFight, take } from "../support/fight-scene.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { contestOf, look, MINUTE_MS, openFight, take } from "../support/drift/fight-scene.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ANSWERS_MS = 20;

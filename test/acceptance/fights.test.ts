@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, numberAt, textAt } from "../../src/core/object/json.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   briefFights,
   contestOf,
@@ -9,13 +11,11 @@ import {
   openFight,
   type Round,
   take,
-} from "../support/fight-scene.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, settings, targetIn } from "../support/kube-manifests.ts";
-import { person } from "../support/person.ts";
-import { readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+} from "../support/drift/fight-scene.ts";
+import { readLedger } from "../support/git/read-ledger.ts";
+import { person } from "../support/kubectl/person.ts";
+import { idIn, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passUntil } from "../support/follow-stack.ts";
-import { deployment, idIn, manifestFiles, marked } from "../support/kube-manifests.ts";
-import { imageOf, nameOf, podsOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { imageOf, nameOf, podsOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, idIn, manifestFiles, marked } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** What keeps the new revision from running, and what is said of it. */
 const ROWS: readonly {

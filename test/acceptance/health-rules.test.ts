@@ -2,14 +2,20 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, manifestFiles, marked, settings, targetIn } from "../support/kube-manifests.ts";
-import { realClock } from "../support/real-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  idIn,
+  manifestFiles,
+  marked,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { realClock } from "../support/time/real-clock.ts";
 
 describeReal("health rules of the config", () => {
   test("a kind that writes no conditions gates by its own rule, and opens no gate before its rule says ready", async () => {

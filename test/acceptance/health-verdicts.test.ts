@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { clusterWide, definition, ONE_OFF, ONE_POD, openScene } from "../support/health-scene.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { deployment, service } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, service } from "../support/manifests/kube-manifests.ts";
+import {
+  clusterWide,
+  definition,
+  ONE_OFF,
+  ONE_POD,
+  openScene,
+} from "../support/rollout/health-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 /** What the real API server and its controllers write, and what the agent makes of it. */
 describeReal("verdicts on objects of the real controllers", () => {

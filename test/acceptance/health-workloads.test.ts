@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { type HealthScene, ONE_POD, openScene } from "../support/health-scene.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { type HealthScene, ONE_POD, openScene } from "../support/rollout/health-scene.ts";
 
 /** Workloads as the real controllers roll them, where a status alone would say that they are done. */
 describeReal("verdicts on workloads that leave old pods in place", () => {

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, marked } from "../support/kube-manifests.ts";
-import { comparableText } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import { manifestFiles, marked } from "../support/manifests/kube-manifests.ts";
+import { comparableText } from "../support/ownership/managed-fields.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const OLD = "8.19.2";
 const NEW = "9.1.0";

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { objectAt, textAt } from "../../src/core/object/json.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { admin, describeReal, realCluster } from "../support/real-cluster.ts";
-import { configMap, folderWith, runTool } from "../support/render-stack.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal, realCluster } from "../support/cluster/real-cluster.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { configMap, folderWith, runTool } from "../support/stack/render-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const CHART = {
   "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",

@@ -2,13 +2,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { settleReport } from "../../src/agent/publish/reports.ts";
 import { openHookDesk } from "../../src/agent/reconcile/webhooks.ts";
 import { startHooksServer } from "../../src/web/webhooks/server.ts";
-import { eventually } from "../support/eventually.ts";
-import { hostRepository } from "../support/hosted-repository.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { realClock } from "../support/real-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { githubHeaders, gitlabHeaders, sendHook } from "../support/send-hook.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { hostRepository } from "../support/git/hosted-repository.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { realClock } from "../support/time/real-clock.ts";
+import { githubHeaders, gitlabHeaders, sendHook } from "../support/web/send-hook.ts";
 
 const SECRET = "a secret of hooks";
 

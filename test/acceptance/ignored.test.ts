@@ -1,17 +1,29 @@
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { deployment, idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { entriesOf, ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal, realCluster } from "../support/real-cluster.ts";
-import { briefDrift, replicasOf, synced, web, withBundle } from "../support/released-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
-import { mutatingWebhook } from "../support/webhook-manifests.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal, realCluster } from "../support/cluster/real-cluster.ts";
+import {
+  briefDrift,
+  replicasOf,
+  synced,
+  web,
+  withBundle,
+} from "../support/drift/released-scene.ts";
+import { person } from "../support/kubectl/person.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { mutatingWebhook } from "../support/manifests/webhook-manifests.ts";
+import { entriesOf, ownersOf } from "../support/ownership/managed-fields.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 function note(key: string): JsonObject {
   return { metadata: { annotations: { [key]: "1" } } };

@@ -1,12 +1,18 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { denyForbiddenSettings } from "../support/deny-by-policy.ts";
-import { elasticObject } from "../support/elastic-objects.ts";
-import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { denyForbiddenSettings } from "../support/cluster/deny-by-policy.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { elasticObject } from "../support/rollout/elastic-objects.ts";
+import { blockersOf, passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const NAMES = Array.from({ length: 199 }, (_, index) => `settings-${index}`);
 

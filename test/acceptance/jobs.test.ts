@@ -2,13 +2,19 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
 import { conditionStatus } from "../../src/core/rollout/status.ts";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { denyNewJobs } from "../support/deny-by-policy.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, marked, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { denyNewJobs } from "../support/cluster/deny-by-policy.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  idIn,
+  manifestFiles,
+  marked,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const AFTER = settings(
   "after",

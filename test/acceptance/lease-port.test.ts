@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import type { LeaseState } from "../../src/ports/lease-port.ts";
-import { connectTestCluster } from "../support/connect-test-cluster.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
-import { SYSTEM_CLOCK } from "../support/system-ports.ts";
+import { connectTestCluster } from "../support/cluster/connect-test-cluster.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
+import { SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 
 describeReal("LeasePort on a real API server", () => {
   test("the first holder keeps it while it renews; another takes it only after it stood still for 15 s", async () => {

@@ -3,14 +3,14 @@ import { findDifferences } from "../../src/agent/operations/preview.ts";
 import { renderDifferences } from "../../src/cli/commands/drift.ts";
 import { renderJson } from "../../src/cli/output/json.ts";
 import { PLAIN } from "../../src/cli/terminal/palette.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { synced } from "../support/released-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { synced } from "../support/drift/released-scene.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const RULES = [
   'ignore: [{ path: "/data/sky", manager: "painter*" }]',

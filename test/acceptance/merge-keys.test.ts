@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { listAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { manifestFiles, service, targetIn } from "../support/kube-manifests.ts";
-import { comparableText, entriesOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import { manifestFiles, service, targetIn } from "../support/manifests/kube-manifests.ts";
+import { comparableText, entriesOf } from "../support/ownership/managed-fields.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 describeReal("Merge keys", () => {
   test("F11: somebody changes the port that names an item: one port afterwards, as in Git", async () => {

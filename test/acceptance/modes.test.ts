@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { startAgent } from "../support/killable-agent.ts";
+import { startAgent } from "../support/cli/killable-agent.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
 import {
   deployment,
   idIn,
@@ -11,11 +11,11 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const SKY = settings("sky", { colour: "blue" });
 const SEA = settings("sea", { colour: "green" });

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { type Target, targetOf } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { entriesOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { type Target, targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { entriesOf } from "../support/ownership/managed-fields.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const WEB = {
   apiVersion: "v1",

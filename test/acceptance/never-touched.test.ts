@@ -1,11 +1,16 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { DriftStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import { isJsonList, objectAt, textAt, valueAt } from "../../src/core/object/json.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { type Target, targetOf } from "../support/kube-client.ts";
-import { deployment, manifestFiles } from "../support/kube-manifests.ts";
-import { comparableText, entriesOf, entryOf, ownersOf } from "../support/managed-fields.ts";
-import { installWebhook } from "../support/mutating-webhook.ts";
+import { type Target, targetOf } from "../support/cluster/kube-client.ts";
+import { installWebhook } from "../support/cluster/mutating-webhook.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles } from "../support/manifests/kube-manifests.ts";
+import {
+  comparableText,
+  entriesOf,
+  entryOf,
+  ownersOf,
+} from "../support/ownership/managed-fields.ts";
 import {
   PROTECTED_FIELDS,
   type ProtectedField,
@@ -13,11 +18,11 @@ import {
   scaleAsX,
   withoutReplicas,
   X,
-} from "../support/protected-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { TOOL_FIELDS } from "../support/tool-fields.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/ownership/protected-fields.ts";
+import { TOOL_FIELDS } from "../support/ownership/tool-fields.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 function isNeighbour({ path }: DriftStatus): boolean {
   return path === "/metadata/labels/neighbour";

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { installWebhook } from "../support/cluster/mutating-webhook.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   contestOf,
   type FightScene,
   objectWrites,
   openFight,
   take,
-} from "../support/fight-scene.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, idIn, settings, targetIn } from "../support/kube-manifests.ts";
-import { installWebhook } from "../support/mutating-webhook.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/drift/fight-scene.ts";
+import { deployment, idIn, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 /** Somebody who may write annotations, and whose writes are what a webhook answers. */
 const TUNER = "tuner";

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { passUntil, writesSince } from "../support/follow-stack.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
 import {
   idIn,
   manifestFiles,
@@ -10,11 +11,14 @@ import {
   service,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack, type TestStackOptions } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type TestStackOptions,
+} from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const SHARED = settings("shared", { from: "one", only: "one" });
 const OTHER = settings("shared", { from: "two" });

@@ -1,15 +1,20 @@
 import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark } from "../support/audit-log.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
-import { elasticFiles, NEW, openElasticStack, patchesSince } from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { settingsInOrder } from "../support/settings-in-order.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { type AuditEntry, auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { settingsInOrder } from "../support/manifests/settings-in-order.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
+import {
+  elasticFiles,
+  NEW,
+  openElasticStack,
+  patchesSince,
+} from "../support/rollout/elastic-stack.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const NEWER = "9.2.0";
 

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, manifestFiles, marked } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { rolloutStory } from "../support/rollout-story.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles, marked } from "../support/manifests/kube-manifests.ts";
+import { rolloutStory } from "../support/rollout/rollout-story.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const GROUP = "kapp.k14s.io/change-group";
 const RULE = "kapp.k14s.io/change-rule";

@@ -1,13 +1,19 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, valueAt } from "../../src/core/object/json.ts";
 import { idOf, labelOf, uidOf } from "../../src/core/object/live-object.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { deployment, idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { person } from "../support/kubectl/person.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 /** A database and what dumps it: only when somebody starts it. */
 function database(version: string): Files {

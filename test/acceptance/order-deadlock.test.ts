@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import type { ObjectStatus, StackStatus } from "../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
-import { NEW, OLD } from "../support/elastic-stack.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { manifestFiles, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { NEW, OLD } from "../support/rollout/elastic-stack.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 describeReal("a circle that what runs closes", () => {
   test("O13: is told by a preview and by the first pass, nobody of it is written, and the commit that is advised ends it", async () => {

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { denyDowngrades, denyUpgrades } from "../support/deny-by-policy.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
-import { elasticFiles, NEW, OLD, viewElasticStack } from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { deployment, manifestFiles, marked } from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { rolloutStory } from "../support/rollout-story.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { denyDowngrades, denyUpgrades } from "../support/cluster/deny-by-policy.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { deployment, manifestFiles, marked } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { elasticFiles, NEW, OLD, viewElasticStack } from "../support/rollout/elastic-stack.ts";
+import { rolloutStory } from "../support/rollout/rollout-story.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 describeReal("versions that go down", () => {
   test("O17: a commit that lowers all of them goes dependents first, each waited for until it has rolled out", async () => {

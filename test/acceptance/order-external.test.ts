@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { NEW, OLD } from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
+import { readLedger } from "../support/git/read-ledger.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
 import {
   saysStatus,
   saysVersion,
   secretData,
   startVersionServer,
   type VersionServer,
-} from "../support/version-server.ts";
+} from "../support/network/version-server.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { NEW, OLD } from "../support/rollout/elastic-stack.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const USERNAME = "outside-reader";
 const PASSWORD = "s3cr3t-of-the-outside";

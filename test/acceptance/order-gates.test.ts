@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut } from "../support/elastic-operator.ts";
-import { elasticFiles, NEW, OLD, openElasticStack } from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
+import { elasticFiles, NEW, OLD, openElasticStack } from "../support/rollout/elastic-stack.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 describeReal("gates of a reference", () => {
   test("O8: a target that says no version, or none that can be read, holds with VersionUnknown, in event and status", async () => {

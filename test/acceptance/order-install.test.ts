@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { rollOut } from "../support/elastic-operator.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { makeNewProduct, type NewProduct } from "../support/new-product.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
+import { makeNewProduct, type NewProduct } from "../support/rollout/new-product.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 describeReal("the first install", () => {
   test("O18: kinds and namespace come before what needs them, and no dependent before its target says its version", async () => {

@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { rollOut } from "../support/elastic-operator.ts";
+import { type KillableAgent, startAgent } from "../support/cli/killable-agent.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { settingsInOrder } from "../support/manifests/settings-in-order.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
   NEW,
   OLD,
   patchesSince,
   viewElasticStack,
-} from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { type KillableAgent, startAgent } from "../support/killable-agent.ts";
-import type { Target } from "../support/kube-client.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { settingsInOrder } from "../support/settings-in-order.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/rollout/elastic-stack.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** A dead agent's Lease lasts 15 s. */
 const LEASE = { timeoutMs: 60_000 };

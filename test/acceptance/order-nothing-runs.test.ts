@@ -1,15 +1,21 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut } from "../support/elastic-operator.ts";
-import { NEW, OLD } from "../support/elastic-stack.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { deployment, idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { podsOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { podsOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
+import { NEW, OLD } from "../support/rollout/elastic-stack.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const NOTHING = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark, briefEntry } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOutAll } from "../support/elastic-operator.ts";
-import { NEW, OLD } from "../support/elastic-stack.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { idIn, manifestFiles, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { type AuditEntry, auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { idIn, manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { NEW, OLD } from "../support/rollout/elastic-stack.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const AFTER = "lockstep.dev/after";
 const REF = { elasticsearchRef: { name: "logs" } };

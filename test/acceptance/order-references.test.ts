@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { refreshTip, takeRevision } from "../../src/agent/source/tracker.ts";
 import { describeGraph } from "../../src/core/graph/document.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { type ElasticKind, elasticId, elasticObject } from "../support/elastic-objects.ts";
-import { blockersOf, passes, shortId, writesSince } from "../support/follow-stack.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { manifestText } from "../support/manifest-text.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { manifestText } from "../support/manifests/manifest-text.ts";
+import { type ElasticKind, elasticId, elasticObject } from "../support/rollout/elastic-objects.ts";
+import { blockersOf, passes, shortId, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const SELECTOR = { matchLabels: { part: "of-it" } };
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut } from "../support/elastic-operator.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const VERSION = { version: "9.1.0" };
 

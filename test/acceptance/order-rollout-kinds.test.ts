@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { imageOf, nameOf, podsOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openingMs, rolloutStory } from "../support/rollout-story.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { imageOf, nameOf, podsOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { idIn, manifestFiles, marked, targetIn } from "../support/manifests/kube-manifests.ts";
+import { openingMs, rolloutStory } from "../support/rollout/rollout-story.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** How a workload rolls, and how many pods of it are to go before its dependent may. */
 const ROLLS: readonly {

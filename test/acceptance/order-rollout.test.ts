@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, idIn, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { blockersOf, passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 describeReal("the order of workloads that roll", () => {
   test("B1: api is not upgraded while a pod of the old db lives, not even one that is only terminating", async () => {

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
-import { NEW, OLD } from "../support/elastic-stack.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Files } from "../support/git-repository.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { makeFamily, openFirst, openSecond } from "../support/stack-family.ts";
+import { makeFamily, openFirst, openSecond } from "../support/agent/stack-family.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { NEW, OLD } from "../support/rollout/elastic-stack.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
 
 function target(version: string): Files {
   return manifestFiles(elasticObject("Elasticsearch", { name: "logs" }, { version }));

@@ -1,11 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, numberAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { elasticId } from "../support/elastic-objects.ts";
-import { rollOut } from "../support/elastic-operator.ts";
-import { elasticFiles, NEW, OLD, viewElasticStack } from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { imageOf, makeReady, podsOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -13,13 +10,16 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { imageOf, makeReady, podsOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { elasticId } from "../support/rollout/elastic-objects.ts";
+import { rollOut } from "../support/rollout/elastic-operator.ts";
+import { elasticFiles, NEW, OLD, viewElasticStack } from "../support/rollout/elastic-stack.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 const DEADLINE_MS = 60_000;
 const CONFIG = ["gates: { progressDeadline: 60s }"];

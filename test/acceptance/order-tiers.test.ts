@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { rollOut, rollOutAll } from "../support/elastic-operator.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { rollOut, rollOutAll } from "../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
   NEW,
   OLD,
   openElasticStack,
   patchesSince,
-} from "../support/elastic-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
+} from "../support/rollout/elastic-stack.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
 
 describeReal("the order of tiers", () => {
   test("O3: an upgrade of all in one commit goes Elasticsearch, Kibana, ApmServer, each when the one before runs the version", async () => {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { blockersOf, passes } from "../support/follow-stack.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { parseTable } from "../support/parse-table.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { parseTable } from "../support/runner/parse-table.ts";
+import { blockersOf, passes } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const MINOR =
   "{ kind: Kibana.kibana.k8s.elastic.co, field: spec.elasticsearchRef, target: Elasticsearch.elasticsearch.k8s.elastic.co, compare: minor }";

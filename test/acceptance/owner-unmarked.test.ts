@@ -2,15 +2,20 @@ import { expect, test } from "vitest";
 import { letGo } from "../../src/agent/operations/release/object.ts";
 import { ownersOf } from "../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../src/core/object/live-object.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { leavingStack } from "../support/leaving-stack.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { makeFamily, openFirst, openSecond, type StackFamily } from "../support/stack-family.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { leavingStack } from "../support/agent/leaving-stack.ts";
+import {
+  makeFamily,
+  openFirst,
+  openSecond,
+  type StackFamily,
+} from "../support/agent/stack-family.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const SHARED = settings("shared", { from: "one" });
 const OTHER = settings("shared", { from: "two" });

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { comparableText, entriesOf, entryOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { comparableText, entriesOf, entryOf } from "../support/ownership/managed-fields.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** Names on both sides of ours, so that each role's entry stands in each position of the server's list. */
 const NAMES = ["aaa", "bbb", "xxx", "zzz"] as const;

@@ -1,15 +1,30 @@
 import { expect, test } from "vitest";
 import type { DriftStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt, valueAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, idIn, manifestFiles, service, targetIn } from "../support/kube-manifests.ts";
-import { comparableText, entriesOf, entryOf, ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack, type TestStackOptions } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  service,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import {
+  comparableText,
+  entriesOf,
+  entryOf,
+  ownersOf,
+} from "../support/ownership/managed-fields.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type TestStackOptions,
+} from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const WEB = deployment("web", { metadata: { labels: { team: "blue" } } });
 const LOGIN = {

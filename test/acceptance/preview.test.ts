@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "vitest";
-import { playStates, stateRanges } from "../support/play-states.ts";
-import { describeReal, type TestUser, takeUser } from "../support/real-cluster.ts";
-import { suiteSize } from "../support/soak.ts";
+import { describeReal, type TestUser, takeUser } from "../support/cluster/real-cluster.ts";
+import { playStates, stateRanges } from "../support/random-states/play-states.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 
 /** States at a time, each with an agent of its own. */
 const SLOTS = 6;

@@ -1,14 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, listAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { gadgetCrd } from "../support/odd-manifests.ts";
-import { patchAsX } from "../support/protected-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { gadgetCrd } from "../support/manifests/odd-manifests.ts";
+import { patchAsX } from "../support/ownership/protected-fields.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const BASE = settings("base", { a: "1" });

@@ -1,12 +1,17 @@
 import { expect, test } from "vitest";
 import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { manifestFiles, marked, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { makeFamily, openFirst, openSecond, type StackFamily } from "../support/stack-family.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import {
+  makeFamily,
+  openFirst,
+  openSecond,
+  type StackFamily,
+} from "../support/agent/stack-family.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, marked, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const ONE = settings("one", { a: "1" });

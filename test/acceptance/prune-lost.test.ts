@@ -3,14 +3,20 @@ import { expect, onTestFinished, test } from "vitest";
 import { renderStatusText } from "../../src/core/inventory/status-text.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { annotationOf, uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { deployment, idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal, type TestUser, takeUser } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal, type TestUser, takeUser } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const DROPPED = settings("dropped", { a: "1" });

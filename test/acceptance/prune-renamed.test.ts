@@ -1,10 +1,15 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { deployment, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const DATABASE = deployment("database");

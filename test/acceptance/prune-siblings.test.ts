@@ -2,8 +2,9 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { passes } from "../support/follow-stack.ts";
+import { makeFamily, openFirst, openSecond } from "../support/agent/stack-family.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -11,10 +12,9 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { makeFamily, openFirst, openSecond } from "../support/stack-family.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const ONE = settings("one", { a: "1" });

@@ -4,8 +4,8 @@ import { confirmPrune } from "../../src/agent/operations/controls.ts";
 import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { objectAt, textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { passUntil } from "../support/follow-stack.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -13,10 +13,10 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { patchAsX } from "../support/protected-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { patchAsX } from "../support/ownership/protected-fields.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const DATABASE = deployment("database");

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { type GiteaStack, openGiteaStack, settle } from "../support/gitea-stack.ts";
-import { settings, targetIn } from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { untilSeen } from "../support/until-seen.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { type GiteaStack, openGiteaStack, settle } from "../support/stack/gitea-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
 const COLOURS = settings("colours", { sky: "blue" });

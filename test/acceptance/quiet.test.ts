@@ -1,14 +1,19 @@
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { type AuditEntry, auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { gadgetCrd, oddManifests } from "../support/odd-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  briefEntry,
+} from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { gadgetCrd, oddManifests } from "../support/manifests/odd-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** Each object of the stack, by what its id says. */
 const KINDS: Readonly<Record<string, string>> = {

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { listAt, numberAt, objectAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { KubeClient, KubeRefusal } from "../support/kube-client.ts";
-import { kubectl } from "../support/kubectl.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { KubeClient, KubeRefusal } from "../support/cluster/kube-client.ts";
 import {
   admin,
   describeReal,
   freshNamespace,
   realCluster,
   takeUser,
-} from "../support/real-cluster.ts";
-import { setElasticStatus } from "../support/set-elastic-status.ts";
+} from "../support/cluster/real-cluster.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 describeReal("the test bed", () => {
   test("a Deployment rolls, and says why when its image is broken", async () => {

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { ALLOWED, rolling, writesOf } from "../support/unchangeable.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, marked, targetIn } from "../support/manifests/kube-manifests.ts";
+import { ALLOWED, rolling, writesOf } from "../support/manifests/unchangeable.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 /** What somebody adds to the metadata. */
 const EVIL = { labels: { evil: "yes" } };

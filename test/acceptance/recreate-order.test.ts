@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { startAgent } from "../support/killable-agent.ts";
-import { idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { ALLOWED, rolling, writesOf } from "../support/unchangeable.ts";
+import { startAgent } from "../support/cli/killable-agent.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { idIn, manifestFiles, marked, targetIn } from "../support/manifests/kube-manifests.ts";
+import { ALLOWED, rolling, writesOf } from "../support/manifests/unchangeable.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const AFTER_DB = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
@@ -10,9 +10,7 @@ import {
   service,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
 import {
   ALLOWED,
   claim,
@@ -21,7 +19,9 @@ import {
   rolling,
   statefulSet,
   writesOf,
-} from "../support/unchangeable.ts";
+} from "../support/manifests/unchangeable.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
 

@@ -4,15 +4,15 @@ import { letGoOfStack, ownersOf } from "../../src/agent/operations/release/stack
 import type { ReleasedObject } from "../../src/core/documents/release-document.ts";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
 import { annotationOf, idOf, labelOf, uidOf } from "../../src/core/object/live-object.ts";
-import { eventually } from "../support/eventually.ts";
-import { type Interposed, interpose } from "../support/interpose.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { leavingStack } from "../support/leaving-stack.ts";
-import { entriesOf, entryOf } from "../support/managed-fields.ts";
-import { installWebhook } from "../support/mutating-webhook.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { leavingStack } from "../support/agent/leaving-stack.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { installWebhook } from "../support/cluster/mutating-webhook.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { entriesOf, entryOf } from "../support/ownership/managed-fields.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { type Interposed, interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue", night: "black" });
 const PART_OF = "applyset.kubernetes.io/part-of";

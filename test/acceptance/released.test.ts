@@ -1,13 +1,8 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { guestObject, serveGuest } from "../support/guest-kinds.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal, freshNamespace, takeUser } from "../support/real-cluster.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal, freshNamespace, takeUser } from "../support/cluster/real-cluster.ts";
 import {
   autoscaler,
   briefDrift,
@@ -17,9 +12,14 @@ import {
   scale,
   synced,
   web,
-} from "../support/released-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/drift/released-scene.ts";
+import { person } from "../support/kubectl/person.ts";
+import { guestObject, serveGuest } from "../support/manifests/guest-kinds.ts";
+import { idIn, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { ownersOf } from "../support/ownership/managed-fields.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 async function openWithAutoscaler(): Promise<{ stack: TestStack; target: Target }> {
   const stack = await openTestStack();

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { freePorts } from "../real/free-ports.ts";
-import { makeRepository } from "../support/git-repository.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { configMap, folderWith, runTool } from "../support/render-stack.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { makeRepository } from "../support/git/git-repository.ts";
+import { configMap, folderWith, runTool } from "../support/stack/render-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const CHART = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
 

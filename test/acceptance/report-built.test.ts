@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { type GiteaStack, openGiteaStack, settle } from "../support/gitea-stack.ts";
-import { settings, targetIn } from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { untilSeen } from "../support/until-seen.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { type GiteaStack, openGiteaStack, settle } from "../support/stack/gitea-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** A base, built with a prefix; and a file that is applied as it stands. */
 const FILES = {

@@ -1,17 +1,17 @@
 import type { IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
 import { isJsonObject, type JsonObject } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes } from "../support/follow-stack.ts";
-import { type GiteaClone, openGiteaClone } from "../support/gitea-clone.ts";
-import { type GiteaStack, openGiteaStack, settle } from "../support/gitea-stack.ts";
-import { startInterposingProxy } from "../support/interposing-proxy.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { type MovableClock, movableClock } from "../support/movable-clock.ts";
-import { briefEntries } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { untilSeen } from "../support/until-seen.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { type GiteaClone, openGiteaClone } from "../support/forge/gitea-clone.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { briefEntries } from "../support/git/read-ledger.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { startInterposingProxy } from "../support/network/interposing-proxy.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { type GiteaStack, openGiteaStack, settle } from "../support/stack/gitea-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { type MovableClock, movableClock } from "../support/time/movable-clock.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const FILES = manifestFiles(COLOURS);

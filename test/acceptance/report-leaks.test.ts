@@ -6,17 +6,17 @@ import { request } from "undici";
 import { expect, onTestFinished, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { freePorts } from "../real/free-ports.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes } from "../support/follow-stack.ts";
-import { type GiteaClone, openGiteaClone } from "../support/gitea-clone.ts";
-import { type GiteaStack, openGiteaStack } from "../support/gitea-stack.ts";
-import { startAgent } from "../support/killable-agent.ts";
-import { deployment, manifestFiles, settings } from "../support/kube-manifests.ts";
-import { findLeaks, type Needle, needlesOf } from "../support/leaks.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import type { TestStack } from "../support/test-stack.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import { startAgent } from "../support/cli/killable-agent.ts";
+import { findLeaks, type Needle, needlesOf } from "../support/cli/leaks.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { type GiteaClone, openGiteaClone } from "../support/forge/gitea-clone.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { person } from "../support/kubectl/person.ts";
+import { deployment, manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { type GiteaStack, openGiteaStack } from "../support/stack/gitea-stack.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
 
 /** Texts that nothing else in the world has. `live`: in the cluster only; `inGit`: on the branch that is synced, too. */
 class Planted {

@@ -3,14 +3,18 @@ import { expect, test } from "vitest";
 import { settleReport } from "../../src/agent/publish/reports.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { passes } from "../support/follow-stack.ts";
-import { type HOSTS, type HostedRepository, hostRepository } from "../support/hosted-repository.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { briefEntries, readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  type HOSTS,
+  type HostedRepository,
+  hostRepository,
+} from "../support/git/hosted-repository.ts";
+import { briefEntries, readLedger } from "../support/git/read-ledger.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const RETRY_MS = 30_000;

@@ -1,19 +1,23 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { git } from "../support/git-repository.ts";
-import { HOSTS, hostRepository } from "../support/hosted-repository.ts";
-import type { Target } from "../support/kube-client.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { type MovableClock, movableClock } from "../support/movable-clock.ts";
-import { briefEntries, readBranch, readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack, type TestStackOptions } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { git } from "../support/git/git-repository.ts";
+import { HOSTS, hostRepository } from "../support/git/hosted-repository.ts";
+import { briefEntries, readBranch, readLedger } from "../support/git/read-ledger.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type TestStackOptions,
+} from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { type MovableClock, movableClock } from "../support/time/movable-clock.ts";
 
 const EVERY_MS = 5 * 60_000;
 const COLOURS = settings("colours", { sky: "blue" });

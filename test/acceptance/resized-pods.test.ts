@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const POD = {
   apiVersion: "v1",

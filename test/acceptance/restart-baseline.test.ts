@@ -1,11 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -19,8 +23,9 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 const DB = secret("db", { password: "one" });

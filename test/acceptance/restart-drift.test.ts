@@ -1,13 +1,19 @@
 import { expect, onTestFinished, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { followTemplates } from "../support/follow-templates.ts";
-import { targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openInSync, passUntilRolled, reader, secret, setData } from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { targetIn } from "../support/manifests/kube-manifests.ts";
+import {
+  openInSync,
+  passUntilRolled,
+  reader,
+  secret,
+  setData,
+} from "../support/plan/restart-scene.ts";
+import { followTemplates } from "../support/rollout/follow-templates.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const WEB = reader("web", "db");
 

@@ -1,9 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { deployment, idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, idIn, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -13,8 +11,10 @@ import {
   podWithEnv,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** Its pods take their time. */
 function slowReader(name: string, annotations: JsonObject): JsonObject {

@@ -2,17 +2,23 @@ import { describe, expect, test } from "vitest";
 import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../src/core/base/errors.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { contentDigest } from "../support/content-digest.ts";
-import { eventually } from "../support/eventually.ts";
-import { type FollowedTemplates, followTemplates } from "../support/follow-templates.ts";
-import { hasCaughtUp } from "../support/has-caught-up.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { type MovableClock, movableClock } from "../support/movable-clock.ts";
-import { Killed, type NumberedRequests, numberRequests } from "../support/number-requests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { fromSecret, openInSync, podWithEnv, secret, setData } from "../support/restart-scene.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../support/test-stack.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { contentDigest } from "../support/plan/content-digest.ts";
+import {
+  fromSecret,
+  openInSync,
+  podWithEnv,
+  secret,
+  setData,
+} from "../support/plan/restart-scene.ts";
+import { type FollowedTemplates, followTemplates } from "../support/rollout/follow-templates.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { hasCaughtUp } from "../support/stack/has-caught-up.ts";
+import { Killed, type NumberedRequests, numberRequests } from "../support/stack/number-requests.ts";
+import { openTestStack, type TestStack, type WhenDone } from "../support/stack/test-stack.ts";
+import { type MovableClock, movableClock } from "../support/time/movable-clock.ts";
 
 /** One workload restarts more often here than any would: no pace is to hold it. */
 const CONFIG = ["secrets: { window: 300ms, budget: 100 }"];

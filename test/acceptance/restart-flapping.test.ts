@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { MINUTE_MS } from "../support/fight-scene.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { MINUTE_MS } from "../support/drift/fight-scene.ts";
 import {
   deployment,
   idIn,
@@ -10,11 +9,18 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { type MovableClock, movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { countRollouts, openInSync, reader, secret, setData } from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
+import {
+  countRollouts,
+  openInSync,
+  reader,
+  secret,
+  setData,
+} from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { type MovableClock, movableClock } from "../support/time/movable-clock.ts";
 
 const CONFIG = ["secrets: { window: 0s, budget: 3 }", "fights: { window: 10m }"];
 const WEB = reader("web", "db");

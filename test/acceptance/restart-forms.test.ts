@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { passes } from "../support/follow-stack.ts";
-import { deployment } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -14,7 +13,8 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../support/restart-scene.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes } from "../support/stack/follow-stack.ts";
 
 const CONTAINER = { name: "web", image: "web:1.0.0" };
 

@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, objectAt, textAt } from "../../src/core/object/json.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -13,8 +17,9 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 const AUTO = { "reloader.stakater.com/auto": "true" };

@@ -1,10 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -13,8 +11,10 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 

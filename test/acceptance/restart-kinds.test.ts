@@ -1,13 +1,10 @@
 import { expect, test } from "vitest";
 import { findConsumers } from "../../src/agent/operations/consumers.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { elasticObject } from "../support/elastic-objects.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, shortId, writesSince } from "../support/follow-stack.ts";
-import { guestObject, serveGuest } from "../support/guest-kinds.ts";
-import { manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { guestObject, serveGuest } from "../support/manifests/guest-kinds.ts";
+import { manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -16,8 +13,11 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { elasticObject } from "../support/rollout/elastic-objects.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, shortId, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 const POD = podWithEnv(fromSecret("db"));

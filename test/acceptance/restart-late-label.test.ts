@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, manifestFiles } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -14,9 +13,10 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../support/restart-scene.ts";
-import type { TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 /** It starts without the Secret `late`. */
 function web(image: string): JsonObject {

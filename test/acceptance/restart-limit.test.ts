@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
-import { eventually } from "../support/eventually.ts";
-import { passes } from "../support/follow-stack.ts";
-import { deployment, manifestFiles } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -12,8 +10,10 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 describeReal("a Secret that many workloads use", () => {
   test("rollAtOnce: no more workloads roll at the same time than the config says", async () => {

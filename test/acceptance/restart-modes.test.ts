@@ -3,11 +3,10 @@ import { suspendStack } from "../../src/agent/operations/controls.ts";
 import { renderStatus } from "../../src/cli/status/report.ts";
 import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { label } from "../support/person-words.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { label } from "../support/kubectl/person-words.ts";
+import { idIn, manifestFiles, marked, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -18,8 +17,9 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 /** Not watched at first: then the workload carries nothing about it. */

@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { deployment, idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -15,8 +18,11 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const SECRETS = [secret("x", { a: "one" }), secret("y", { a: "one" })];
 

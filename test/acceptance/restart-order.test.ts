@@ -1,14 +1,17 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { type Interposed, interpose } from "../support/interpose.ts";
-import { deployment, idIn, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { makeReady, podsOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { makeReady, podsOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { ownersOf } from "../support/ownership/managed-fields.ts";
 import {
   countRollouts,
   create,
@@ -20,8 +23,11 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { type Interposed, interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 const CONTENT = "lockstep.dev/content-";

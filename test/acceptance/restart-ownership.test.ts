@@ -2,11 +2,10 @@ import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, manifestFiles, settings } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
 import {
   create,
   fromSecret,
@@ -15,9 +14,10 @@ import {
   secret,
   setData,
   WATCHED,
-} from "../support/restart-scene.ts";
-import { strayWrites } from "../support/stray-writes.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes } from "../support/stack/follow-stack.ts";
+import { strayWrites } from "../support/stack/stray-writes.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** Uses two Secrets and a ConfigMap; one of the Secrets is in Git. */
 const WEB = deployment("web", {

@@ -1,11 +1,9 @@
 import { expect, test } from "vitest";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { denyRollouts } from "../support/deny-by-policy.ts";
-import { MINUTE_MS } from "../support/fight-scene.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { idIn, targetIn } from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { denyRollouts } from "../support/cluster/deny-by-policy.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { MINUTE_MS } from "../support/drift/fight-scene.ts";
+import { idIn, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   openInSync,
@@ -13,9 +11,11 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import type { TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 const WEB = reader("web", "db");
 const OTHER = reader("other", "db");

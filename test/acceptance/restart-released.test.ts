@@ -3,10 +3,14 @@ import { letGo } from "../../src/agent/operations/release/object.ts";
 import { ownersOf } from "../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { deployment, manifestFiles, marked, targetIn } from "../support/kube-manifests.ts";
-import { leavingStack } from "../support/leaving-stack.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { leavingStack } from "../support/agent/leaving-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  marked,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   givenContents,
@@ -15,9 +19,10 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import type { TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const WEB = reader("web", "db");
 const DB = secret("db", { a: "one" });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { drawStory } from "../restarts/draw-story.ts";
 import { playStory } from "../restarts/play-story.ts";
 import { storySeeds } from "../restarts/story-seeds.ts";
-import { describeReal } from "../support/real-cluster.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
 
 describeReal("restarts happen exactly once, exactly there", () => {
   // Each of them waits for pods most of its time.

@@ -2,10 +2,8 @@ import { expect, test } from "vitest";
 import { ClusterError } from "../../src/core/base/errors.ts";
 import { objectAt } from "../../src/core/object/json.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
-import { blockersOf, passes, passUntil } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { deployment, idIn, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, idIn, targetIn } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   fromSecret,
@@ -16,7 +14,9 @@ import {
   SHORT_WINDOW,
   secret,
   setData,
-} from "../support/restart-scene.ts";
+} from "../support/plan/restart-scene.ts";
+import { blockersOf, passes, passUntil } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
 
 const WEB = reader("web", "db");
 

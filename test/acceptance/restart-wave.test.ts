@@ -2,15 +2,20 @@ import { expect, test } from "vitest";
 import { disownSource } from "../../src/agent/operations/disown.ts";
 import { type Json, type JsonObject, listAt, valueAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passUntil } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { deployment, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { entriesOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { create, openInSync, reader, secret } from "../support/restart-scene.ts";
-import type { TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf } from "../support/ownership/managed-fields.ts";
+import { create, openInSync, reader, secret } from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
 const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];

@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { deployment } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment } from "../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   fromSecret,
@@ -13,8 +12,9 @@ import {
   reader,
   secret,
   setData,
-} from "../support/restart-scene.ts";
-import type { TestStack } from "../support/test-stack.ts";
+} from "../support/plan/restart-scene.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import type { TestStack } from "../support/stack/test-stack.ts";
 
 function ofKind(kind: "StatefulSet" | "DaemonSet", name: string, pod: JsonObject): JsonObject {
   const like = deployment(name, { pod });

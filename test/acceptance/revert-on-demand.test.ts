@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../src/core/object/json.ts";
 import { annotationOf } from "../../src/core/object/live-object.ts";
 import type { ClusterPort } from "../../src/ports/cluster-port.ts";
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { annotate } from "../support/kubectl/person-words.ts";
 import {
   deployment,
   idIn,
@@ -12,12 +12,16 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { entriesOf, ownersOf } from "../support/managed-fields.ts";
-import { annotate } from "../support/person-words.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack, type TestStackOptions } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf, ownersOf } from "../support/ownership/managed-fields.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type TestStackOptions,
+} from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const SKY = settings("sky", { day: "blue", night: "black" });
 const REVERT = "lockstep.dev/revert";

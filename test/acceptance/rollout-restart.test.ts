@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { textAt, valueAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { readLedger } from "../support/git/read-ledger.ts";
+import { person } from "../support/kubectl/person.ts";
+import { deployment, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { ownersOf } from "../support/ownership/managed-fields.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const WEB = deployment("web");
 const MARK = "kubectl.kubernetes.io/restartedAt";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { briefStory, drawStory } from "../sample/draw-story.ts";
 import { playStory } from "../sample/play-story.ts";
 import { sampleSeeds } from "../sample/sample-seeds.ts";
-import { describeReal } from "../support/real-cluster.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
 
 const STORIES = sampleSeeds().map((seed) => {
   const story = drawStory(seed);

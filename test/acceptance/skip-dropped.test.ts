@@ -1,16 +1,15 @@
 import { expect, test } from "vitest";
 
-import { auditMark, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, passes, writesSince } from "../support/follow-stack.ts";
+import { auditMark, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { annotate, label } from "../support/kubectl/person-words.ts";
 
-import { deployment, idIn, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { annotate, label } from "../support/person-words.ts";
-
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { drop, inSeconds, openSky, SKIP, skyIn, UNTIL } from "../support/skip-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { deployment, idIn, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { drop, inSeconds, openSky, SKIP, skyIn, UNTIL } from "../support/plan/skip-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 function pair(version: string): ReturnType<typeof manifestFiles> {
   const containers = [{ name: "web", image: `web:${version}` }];

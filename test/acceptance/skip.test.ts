@@ -4,15 +4,11 @@ import { PLAIN } from "../../src/cli/terminal/palette.ts";
 import { type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
 import { labelOf } from "../../src/core/object/live-object.ts";
 
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil, writesSince } from "../support/follow-stack.ts";
-import { interpose } from "../support/interpose.ts";
-import { idIn, manifestFiles } from "../support/kube-manifests.ts";
-import { annotate, label } from "../support/person-words.ts";
-
-import { readLedger } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { readLedger } from "../support/git/read-ledger.ts";
+import { annotate, label } from "../support/kubectl/person-words.ts";
+import { idIn, manifestFiles } from "../support/manifests/kube-manifests.ts";
 import {
   colourOf,
   GREY,
@@ -25,9 +21,12 @@ import {
   skyIn,
   skyStatus,
   UNTIL,
-} from "../support/skip-scene.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/plan/skip-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil, writesSince } from "../support/stack/follow-stack.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 describeReal("Skip", () => {
   test("F14: a skipped object is never written, and is reported with its drift and who has it skipped", async () => {

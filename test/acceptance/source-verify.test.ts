@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { valueAt } from "../../src/core/object/json.ts";
-import { elasticId, elasticObject, elasticTarget } from "../support/elastic-objects.ts";
-import { rollOutAll } from "../support/elastic-operator.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { type Files, makeRepository } from "../support/git-repository.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { signTip } from "../support/signed-tip.ts";
-import { generateSshKey } from "../support/ssh-server.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { type Files, makeRepository } from "../support/git/git-repository.ts";
+import { signTip } from "../support/git/signed-tip.ts";
+import { generateSshKey } from "../support/git/ssh-server.ts";
+import { person } from "../support/kubectl/person.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { elasticId, elasticObject, elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { rollOutAll } from "../support/rollout/elastic-operator.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 async function openVerifying(): Promise<{
   stack: TestStack;

@@ -1,13 +1,13 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { writesSince } from "../support/follow-stack.ts";
-import { startAgent } from "../support/killable-agent.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { startAgent } from "../support/cli/killable-agent.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** A dead agent's Lease lasts 15 s. */
 const LEASE = { timeoutMs: 60_000 };

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { readWatchedStatus } from "../../src/agent/operations/status.ts";
 import { renderStatus } from "../../src/cli/status/report.ts";
 import { PLAIN } from "../../src/cli/terminal/palette.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { MINUTE_MS } from "../support/fight-scene.ts";
-import { manifestFiles, settings } from "../support/kube-manifests.ts";
-import { movableClock } from "../support/movable-clock.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { MINUTE_MS } from "../support/drift/fight-scene.ts";
+import { manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { movableClock } from "../support/time/movable-clock.ts";
 
 /** What `status` says in a process of its own, the sentence and what stands below it. */
 async function saidBy(like: TestStack, clock = movableClock()): Promise<readonly string[]> {

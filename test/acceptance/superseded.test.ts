@@ -1,12 +1,18 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark } from "../support/audit-log.ts";
-import { denyForbiddenSettings } from "../support/deny-by-policy.ts";
-import { eventually } from "../support/eventually.ts";
-import { blockersOf, writesSince } from "../support/follow-stack.ts";
-import { deployment, idIn, manifestFiles, marked, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { type AuditEntry, auditMark } from "../support/cluster/audit-log.ts";
+import { denyForbiddenSettings } from "../support/cluster/deny-by-policy.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  settings,
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { blockersOf, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 /** Ways in which a commit goes wrong, and what is seen of it. */
 const BAD: readonly {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../src/agent/operations/controls.ts";
 import { textAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { patchAsX } from "../support/protected-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { patchAsX } from "../support/ownership/protected-fields.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { colour: "blue" });
 const GREY = settings("sky", { colour: "grey" });

@@ -2,12 +2,18 @@ import { expect, test } from "vitest";
 import { suspendStack } from "../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { conditionStatus } from "../../src/core/rollout/status.ts";
-import { eventually } from "../support/eventually.ts";
-import { passes, passUntil } from "../support/follow-stack.ts";
-import { argoHook, helmHook, hookJob, runnerAccount, syncWave } from "../support/hook-manifests.ts";
-import { HookStack } from "../support/hook-stack.ts";
-import { deployment, marked, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  runnerAccount,
+  syncWave,
+} from "../support/manifests/hook-manifests.ts";
+import { deployment, marked, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passes, passUntil } from "../support/stack/follow-stack.ts";
+import { HookStack } from "../support/stack/hook-stack.ts";
 
 const PRE = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE);

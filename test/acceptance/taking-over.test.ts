@@ -2,9 +2,7 @@ import { expect, test } from "vitest";
 import type { ObjectStatus } from "../../src/core/documents/status-document.ts";
 import { type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { EARLIER_TOOLS } from "../support/earlier-tools.ts";
-import { eventually } from "../support/eventually.ts";
-import { passUntil } from "../support/follow-stack.ts";
+import { admin, describeReal, freshNamespace } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -12,9 +10,11 @@ import {
   service,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal, freshNamespace } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { EARLIER_TOOLS } from "../support/ownership/earlier-tools.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { passUntil } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const TEAM = { annotations: { team: "red" }, labels: { zone: "a" } };
 const DB = {

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { isJsonObject, type JsonObject, textAt, valueAt } from "../../src/core/object/json.ts";
-import { targetOf } from "../support/kube-client.ts";
-import { manifestFiles, marked, service, targetIn } from "../support/kube-manifests.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { widgetDefinition } from "../support/widget-definition.ts";
+import { targetOf } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
+import { manifestFiles, marked, service, targetIn } from "../support/manifests/kube-manifests.ts";
+import { widgetDefinition } from "../support/manifests/widget-definition.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 /** What the server gives a Service, and what a person wrote of it and Git did not take over. */
 const DROPPED = { externalIPs: ["192.0.2.1"], sessionAffinity: "ClientIP" };

@@ -7,13 +7,13 @@ import {
   objectAt,
 } from "../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../src/core/object/live-object.ts";
-import { interpose } from "../support/interpose.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { entriesOf, entryOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { entriesOf, entryOf } from "../support/ownership/managed-fields.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const MANAGERS = 1000;
 const BIG_BYTES = 900_000;

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
-import { interpose } from "../support/interpose.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { entriesOf, entryOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { entriesOf, entryOf } from "../support/ownership/managed-fields.ts";
+import { interpose } from "../support/stack/interpose.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 async function updateAs(as: string, target: Target, merge: JsonObject): Promise<void> {
   await admin().patch(target, { merge }, { as });

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { objectAt } from "../../src/core/object/json.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { ownersOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { ownersOf } from "../support/ownership/managed-fields.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 describeReal("What others hold of Git's", () => {
   test("B7: a value that somebody changed and changed back goes with the pass in which Git drops it, and is nobody's addition", async () => {

@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt, valueAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import type { Target } from "../support/kube-client.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { person } from "../support/kubectl/person.ts";
 import {
   deployment,
   manifestFiles,
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { entriesOf, entryOf, ownersOf } from "../support/managed-fields.ts";
-import { person } from "../support/person.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
-import { untilSeen } from "../support/until-seen.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf, entryOf, ownersOf } from "../support/ownership/managed-fields.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
+import { untilSeen } from "../support/stack/until-seen.ts";
 
 const PAUSED = { paused: true };
 const WEB = deployment("web", { spec: PAUSED });

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { objectAt } from "../../src/core/object/json.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { passes, writesSince } from "../support/follow-stack.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { installWebhook } from "../support/mutating-webhook.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import { installWebhook } from "../support/cluster/mutating-webhook.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { idIn, manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { passes, writesSince } from "../support/stack/follow-stack.ts";
+import { openTestStack } from "../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue" });
 

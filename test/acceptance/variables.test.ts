@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
@@ -9,9 +9,9 @@ import {
   service,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { openTestStack, type TestStack } from "../support/test-stack.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../support/stack/test-stack.ts";
 
 const ADDRESS = settings("address", { url: "https://shop.${DOMAIN}/" });
 const FROM = [

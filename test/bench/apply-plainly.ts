@@ -2,7 +2,7 @@ import pLimit from "p-limit";
 import { Agent, request } from "undici";
 import { CONTROL_KEYS } from "../../src/core/base/control-keys.ts";
 import { type JsonObject, objectAt } from "../../src/core/object/json.ts";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 import { benchConfigMap, benchName } from "./bench-config-map.ts";
 
 export interface PlainApplies {

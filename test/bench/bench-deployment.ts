@@ -1,6 +1,6 @@
 import { type JsonObject, numberAt } from "../../src/core/object/json.ts";
-import type { KubeClient, Target } from "../support/kube-client.ts";
-import { deployment } from "../support/kube-manifests.ts";
+import type { KubeClient, Target } from "../support/cluster/kube-client.ts";
+import { deployment } from "../support/manifests/kube-manifests.ts";
 import { benchName } from "./bench-config-map.ts";
 
 /** Who writes beside Git and is allowed to. */

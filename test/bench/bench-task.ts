@@ -1,5 +1,5 @@
-import type { WrittenSource } from "../support/connect-stack.ts";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
+import type { WrittenSource } from "../support/stack/connect-stack.ts";
 
 /** Where a measured stack lives; the same place again is the same stack after a restart of the agent. */
 export interface StackPlace {

@@ -1,5 +1,5 @@
 import { Agent, request } from "undici";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** The text of one GET; what is in it is not looked at. */
 export async function fetchPlainly(from: {

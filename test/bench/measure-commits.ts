@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld } from "../support/git-world.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld } from "../support/git/git-world.ts";
 
 /** Files of the repository, so many in each folder. */
 const FILES = 50_000;

@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { type AuditEntry, readAuditFile } from "../support/read-audit-file.ts";
+import { type AuditEntry, readAuditFile } from "../support/cluster/read-audit-file.ts";
 import { applyOnce } from "./apply-once.ts";
 import type { BenchBed } from "./bench-bed.ts";
 import { median, percentile } from "./median.ts";

@@ -1,8 +1,8 @@
 import { stat } from "node:fs/promises";
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { commitFiles } from "../support/git-repository.ts";
-import { deployment, manifestFiles, settings } from "../support/kube-manifests.ts";
-import { type AuditEntry, readAuditFile } from "../support/read-audit-file.ts";
+import { type AuditEntry, readAuditFile } from "../support/cluster/read-audit-file.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { deployment, manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
 import type { BenchBed } from "./bench-bed.ts";
 import { median } from "./median.ts";
 import { type RolloutWatch, watchRollouts } from "./rollout-watch.ts";

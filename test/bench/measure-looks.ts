@@ -1,9 +1,9 @@
 import pLimit from "p-limit";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { commitFiles } from "../support/git-repository.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles, targetIn } from "../support/kube-manifests.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
 import type { BenchBed } from "./bench-bed.ts";
 import { benchDeployment, liveThrough, TUNER, writeStatus } from "./bench-deployment.ts";
 import type { Expense, StackPlace } from "./bench-task.ts";

@@ -1,9 +1,9 @@
 import { buildGraph } from "../../src/core/graph/graph.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
-import { decide } from "../support/decide.ts";
-import { manifest } from "../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../support/look-builder.ts";
+import { decide } from "../support/plan/decide.ts";
+import { manifest } from "../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, OLD } from "../support/plan/look-builder.ts";
 import { median } from "./median.ts";
 
 /** What one size of a stack costs, in milliseconds. */

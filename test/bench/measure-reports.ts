@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
 import { startGitea } from "../real/start-gitea.ts";
-import type { GiteaClient } from "../support/gitea-client.ts";
+import type { GiteaClient } from "../support/forge/gitea-client.ts";
 import type { BenchBed } from "./bench-bed.ts";
 import { benchConfigMap, benchName } from "./bench-config-map.ts";
 import { type CommitTimes, measureCommits } from "./measure-commits.ts";

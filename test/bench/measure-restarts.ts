@@ -1,8 +1,8 @@
 import { generationOf } from "../../src/core/object/live-object.ts";
-import { commitFiles } from "../support/git-repository.ts";
-import { deployment, manifestFiles } from "../support/kube-manifests.ts";
-import { nameOf } from "../support/pods-of.ts";
-import { fromSecret, podWithEnv, secret, WATCHED } from "../support/restart-scene.ts";
+import { nameOf } from "../support/cluster/pods-of.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { deployment, manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { fromSecret, podWithEnv, secret, WATCHED } from "../support/plan/restart-scene.ts";
 import { applyOnce } from "./apply-once.ts";
 import type { BenchBed } from "./bench-bed.ts";
 import { benchName } from "./bench-config-map.ts";

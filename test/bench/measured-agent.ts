@@ -6,10 +6,10 @@ import type { Stack } from "../../src/agent/reconcile/reconciler.ts";
 import { refreshTip, takeRevision } from "../../src/agent/source/tracker.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { connectStack } from "../support/connect-stack.ts";
-import { eventually } from "../support/eventually.ts";
-import { realClock } from "../support/real-clock.ts";
-import { SILENT_LOG } from "../support/system-ports.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { connectStack } from "../support/stack/connect-stack.ts";
+import { realClock } from "../support/time/real-clock.ts";
+import { SILENT_LOG } from "../support/time/system-ports.ts";
 import type { StackPlace } from "./bench-task.ts";
 
 const SYNC_TIMEOUT_MS = 120_000;

@@ -12,8 +12,8 @@ import { openSourceCache } from "../../src/agent/render/source-cache.ts";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { parseFile } from "../../src/core/manifest/parsing/file.ts";
 import { pathWith, programPath } from "../real/programs.ts";
-import { commitFiles, git, makeRepository } from "../support/git-repository.ts";
-import { SYSTEM_CLOCK } from "../support/system-ports.ts";
+import { commitFiles, git, makeRepository } from "../support/git/git-repository.ts";
+import { SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 import { renderTable } from "./render-table.ts";
 
 const ROUNDS = 7;

@@ -1,5 +1,5 @@
 import { type JsonObject, listAt, numberAt, textAt } from "../../src/core/object/json.ts";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 import { type SeenEvent, watchObjects } from "./watch-objects.ts";
 
 /** Tells when a Deployment runs an image everywhere, by two plain watches and rules of its own. */

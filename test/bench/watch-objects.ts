@@ -1,7 +1,7 @@
 import { Agent, request } from "undici";
 import { JsonLines } from "../../src/adapters/kubernetes/http/json-lines.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** One event of a watch. */
 export interface SeenEvent {

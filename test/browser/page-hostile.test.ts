@@ -1,9 +1,9 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { emptyPage } from "../support/empty-pages.ts";
-import { hostilePage } from "../support/hostile-page.ts";
-import { launchChromium, PHONE, seePage } from "../support/page-browser.ts";
-import { inSyncPage } from "../support/page-documents.ts";
+import { emptyPage } from "../support/web/empty-pages.ts";
+import { hostilePage } from "../support/web/hostile-page.ts";
+import { launchChromium, PHONE, seePage } from "../support/web/page-browser.ts";
+import { inSyncPage } from "../support/web/page-documents.ts";
 
 describe("names and values that would like to be markup", () => {
   let browser: Browser;

@@ -1,8 +1,8 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findViolations } from "../support/find-violations.ts";
-import { launchChromium, seePage } from "../support/page-browser.ts";
-import { heldPage } from "../support/page-documents.ts";
+import { findViolations } from "../support/web/find-violations.ts";
+import { launchChromium, seePage } from "../support/web/page-browser.ts";
+import { heldPage } from "../support/web/page-documents.ts";
 
 describe("the page by keyboard", () => {
   let browser: Browser;

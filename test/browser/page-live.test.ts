@@ -1,13 +1,13 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
-import { emptyPage } from "../support/empty-pages.ts";
-import { largePage } from "../support/large-page.ts";
-import { launchChromium, PHONE, type SeenPage, seePage } from "../support/page-browser.ts";
-import { pageOf, pageStack } from "../support/page-builder.ts";
-import { driftPage, fightPage, heldPage, inSyncPage } from "../support/page-documents.ts";
-import { stalledPage } from "../support/stalled-page.ts";
-import { ago, objectStatus, stackStatus } from "../support/status-builder.ts";
+import { ago, objectStatus, stackStatus } from "../support/documents/status-builder.ts";
+import { emptyPage } from "../support/web/empty-pages.ts";
+import { largePage } from "../support/web/large-page.ts";
+import { launchChromium, PHONE, type SeenPage, seePage } from "../support/web/page-browser.ts";
+import { pageOf, pageStack } from "../support/web/page-builder.ts";
+import { driftPage, fightPage, heldPage, inSyncPage } from "../support/web/page-documents.ts";
+import { stalledPage } from "../support/web/stalled-page.ts";
 
 describe("the page, while things change", () => {
   let browser: Browser;

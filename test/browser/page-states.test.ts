@@ -1,13 +1,19 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
-import { emptyPage, newStacksPage } from "../support/empty-pages.ts";
-import { findViolations } from "../support/find-violations.ts";
-import { hostilePage } from "../support/hostile-page.ts";
-import { largePage } from "../support/large-page.ts";
-import { DESKTOP, launchChromium, PHONE, type SeenPage, seePage } from "../support/page-browser.ts";
-import { driftPage, fightPage, heldPage, inSyncPage } from "../support/page-documents.ts";
-import { stalledPage } from "../support/stalled-page.ts";
+import { emptyPage, newStacksPage } from "../support/web/empty-pages.ts";
+import { findViolations } from "../support/web/find-violations.ts";
+import { hostilePage } from "../support/web/hostile-page.ts";
+import { largePage } from "../support/web/large-page.ts";
+import {
+  DESKTOP,
+  launchChromium,
+  PHONE,
+  type SeenPage,
+  seePage,
+} from "../support/web/page-browser.ts";
+import { driftPage, fightPage, heldPage, inSyncPage } from "../support/web/page-documents.ts";
+import { stalledPage } from "../support/web/stalled-page.ts";
 
 const STATES: readonly (readonly [name: string, document: PageDocument, text: string])[] = [
   ["in sync", inSyncPage(), "in sync at 1a2b3c4 (8 objects)"],

@@ -5,8 +5,8 @@ import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../real/free-ports.ts";
-import { eventually } from "../support/eventually.ts";
-import { launchChromium } from "../support/page-browser.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { launchChromium } from "../support/web/page-browser.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 

@@ -2,10 +2,10 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { adoptionDocumentSchema } from "../../src/core/documents/published-answers.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
 
 const FILE = "shop/sky.yaml";
 const TEXT = `# The sky.

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { eventually } from "../support/eventually.ts";
-import { startGitServer } from "../support/git-server.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { lockstep, type RunningLockstep, startLockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { lockstep, type RunningLockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { startGitServer } from "../support/git/git-server.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const END_MS = 5_000;

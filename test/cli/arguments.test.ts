@@ -2,8 +2,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { checkSchema } from "../support/check-schema.ts";
-import { lockstep } from "../support/run-lockstep.ts";
+import { lockstep } from "../support/cli/run-lockstep.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
 
 const CONFIG = `cluster: { name: test, connect: kubeconfig, kubeconfig: none }
 stacks:

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { lockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const NEXT = manifestFiles(settings("colours", { sky: "grey" }));

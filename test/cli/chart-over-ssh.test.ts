@@ -3,16 +3,16 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { numberAt, textAt } from "../../src/core/object/json.ts";
 import { pathWith } from "../real/programs.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { git } from "../support/git-repository.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { findLeaks, needlesOf } from "../support/leaks.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { runTool } from "../support/render-stack.ts";
-import { lockstep, startLockstep } from "../support/run-lockstep.ts";
-import { startSshServer } from "../support/ssh-server.ts";
-import { openWorkplace } from "../support/workplace.ts";
+import { findLeaks, needlesOf } from "../support/cli/leaks.ts";
+import { lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { git } from "../support/git/git-repository.ts";
+import { startSshServer } from "../support/git/ssh-server.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { runTool } from "../support/stack/render-stack.ts";
 
 const PASSWORD = "q7Zk2vXw9LmT4rNb";
 

@@ -2,12 +2,18 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { deployment, idIn, manifestFiles, marked, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep, MAIN } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep, MAIN } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  marked,
+  settings,
+} from "../support/manifests/kube-manifests.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const KEPT = settings("kept", { a: "1" });

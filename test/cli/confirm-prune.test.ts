@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { lockstep } from "../support/run-lockstep.ts";
+import { lockstep } from "../support/cli/run-lockstep.ts";
 
 const TWO_STACKS = `cluster: { name: none, connect: embedded }
 stacks:

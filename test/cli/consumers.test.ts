@@ -2,12 +2,15 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { listAt, textAt } from "../../src/core/object/json.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { type EmbeddedWorkplace, openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { eventually } from "../support/eventually.ts";
-import { git } from "../support/git-repository.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { lockstep, startLockstep } from "../support/run-lockstep.ts";
+import {
+  type EmbeddedWorkplace,
+  openEmbeddedWorkplace,
+} from "../support/cli/embedded-workplace.ts";
+import { lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { git } from "../support/git/git-repository.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 /** A Secret, a workload that uses it in two places, one that opts out, and a CronJob. */
 const MORE = `apiVersion: v1

@@ -2,8 +2,8 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { eventually } from "../support/eventually.ts";
-import { lockstep, startLockstep } from "../support/run-lockstep.ts";
+import { lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 /** A folder with nothing in it, and one for what the program makes for a while. */
 async function makeFolders(): Promise<{ readonly folder: string; readonly temporary: string }> {

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { objectAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { reader, secret } from "../support/restart-scene.ts";
-import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { reader, secret } from "../support/plan/restart-scene.ts";
 
 const WEB = reader("web", "db");
 const DB = secret("db", { a: "one" });

@@ -5,11 +5,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { isJsonObject, listAt, textAt } from "../../src/core/object/json.ts";
 import type { ClusterAddress } from "../../src/embedded/api/write-kubeconfig.ts";
 import { encodeStateLine } from "../../src/embedded/store/state-line.ts";
-import { askCluster } from "../support/ask-cluster.ts";
-import { openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { eventually } from "../support/eventually.ts";
-import { readAddress } from "../support/read-address.ts";
-import { lockstep, type RunningLockstep, startLockstep } from "../support/run-lockstep.ts";
+import { openEmbeddedWorkplace } from "../support/cli/embedded-workplace.ts";
+import { lockstep, type RunningLockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { readAddress } from "../support/cluster/read-address.ts";
+import { askCluster } from "../support/embedded/ask-cluster.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const COMMANDS = ["cluster", "run"] as const;
 const MAPS = "/api/v1/namespaces/default/configmaps";

@@ -4,10 +4,13 @@ import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../real/free-ports.ts";
 import { pathWith } from "../real/programs.ts";
-import { type EmbeddedWorkplace, openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { eventually } from "../support/eventually.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { lockstep, type RunningLockstep, startLockstep } from "../support/run-lockstep.ts";
+import {
+  type EmbeddedWorkplace,
+  openEmbeddedWorkplace,
+} from "../support/cli/embedded-workplace.ts";
+import { lockstep, type RunningLockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const END_MS = 3_000;
 

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePorts } from "../real/free-ports.ts";
-import { eventually } from "../support/eventually.ts";
-import { manifestFiles, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { startLockstep } from "../support/run-lockstep.ts";
-import { gitlabHeaders, sendHook } from "../support/send-hook.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { gitlabHeaders, sendHook } from "../support/web/send-hook.ts";
 
 const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });

@@ -4,11 +4,11 @@ import { request } from "undici";
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
 import { generationOf } from "../../src/core/object/live-object.ts";
-import { eventually } from "../support/eventually.ts";
-import { followVersions } from "../support/follow-versions.ts";
-import { git } from "../support/git-repository.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { becomeNewcomer, type Newcomer } from "../support/newcomer.ts";
+import { becomeNewcomer, type Newcomer } from "../support/cli/newcomer.ts";
+import { git } from "../support/git/git-repository.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { followVersions } from "../support/rollout/follow-versions.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "web" };
 const ELASTIC = [

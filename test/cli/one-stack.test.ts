@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type Json, listAt, textAt } from "../../src/core/object/json.ts";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { manifestFiles, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { manifestFiles, settings } from "../support/manifests/kube-manifests.ts";
 
 const [KEPT, GONE, MOVED] = ["kept", "gone", "moved"].map((name) =>
   manifestFiles(settings(name, {})),

@@ -8,12 +8,17 @@ import {
   textAt,
   valueAt,
 } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { commitFiles, type Files, git } from "../support/git-repository.ts";
-import { deployment, manifestFiles, marked, settings } from "../support/kube-manifests.ts";
-import { describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import { describeReal } from "../support/cluster/real-cluster.ts";
+import { commitFiles, type Files, git } from "../support/git/git-repository.ts";
+import {
+  deployment,
+  manifestFiles,
+  marked,
+  settings,
+} from "../support/manifests/kube-manifests.ts";
 
 const DB = deployment("db");
 const WEB = marked(deployment("web"), {

@@ -1,15 +1,21 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { auditMark, auditSince } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { eventually } from "../support/eventually.ts";
-import type { Target } from "../support/kube-client.ts";
-import { deployment, idIn, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { entriesOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep } from "../support/run-lockstep.ts";
-import { grantShippedRights } from "../support/shipped-rights.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { grantShippedRights } from "../support/cluster/shipped-rights.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf } from "../support/ownership/managed-fields.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const SKY = settings("sky", { colour: "blue" });
 const WEB = deployment("web");

@@ -2,11 +2,14 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, listAt, objectAt, textAt } from "../../src/core/object/json.ts";
 import { uidOf } from "../../src/core/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { eventually } from "../support/eventually.ts";
-import type { Files } from "../support/git-repository.ts";
-import type { Target } from "../support/kube-client.ts";
+import { type LockstepResult, lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
 import {
   deployment,
   idIn,
@@ -14,12 +17,9 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { entriesOf, entryOf } from "../support/managed-fields.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { type LockstepResult, lockstep, startLockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { entriesOf, entryOf } from "../support/ownership/managed-fields.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const WEB = deployment("web", { metadata: { annotations: { team: "red" } } });
 const SKY = settings("sky", { colour: "blue", only: "here" });

@@ -9,16 +9,16 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/object/json.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { eventually } from "../support/eventually.ts";
-import { git } from "../support/git-repository.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { digestNeedles, findLeaks, needlesOf } from "../support/leaks.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { reader, secret } from "../support/restart-scene.ts";
-import { lockstep, startLockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { digestNeedles, findLeaks, needlesOf } from "../support/cli/leaks.ts";
+import { lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { git } from "../support/git/git-repository.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { reader, secret } from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const WEB = reader("web", "live", "own");
 const API = reader("api", "live");

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type JsonObject, listAt, objectAt, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { deployment, manifestFiles, targetIn } from "../support/kube-manifests.ts";
-import { nameOf } from "../support/pods-of.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { fromSecret, podWithEnv, secret } from "../support/restart-scene.ts";
-import { type RunningLockstep, startLockstep } from "../support/run-lockstep.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { type RunningLockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { nameOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { deployment, manifestFiles, targetIn } from "../support/manifests/kube-manifests.ts";
+import { fromSecret, podWithEnv, secret } from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const NEVER = { "test.lockstep.dev/ready": "never" };
 

@@ -6,10 +6,13 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/object/json.ts";
-import { type AuditEntry, auditMark, auditSince } from "../support/audit-log.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { eventually } from "../support/eventually.ts";
-import type { Target } from "../support/kube-client.ts";
+import { type LockstepResult, lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { type AuditEntry, auditMark, auditSince } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import { grantShippedRights } from "../support/cluster/shipped-rights.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
 import {
   deployment,
   idIn,
@@ -17,12 +20,9 @@ import {
   marked,
   settings,
   targetIn,
-} from "../support/kube-manifests.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { podWithEnv, reader, secret, WATCHED } from "../support/restart-scene.ts";
-import { type LockstepResult, lockstep, startLockstep } from "../support/run-lockstep.ts";
-import { grantShippedRights } from "../support/shipped-rights.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+} from "../support/manifests/kube-manifests.ts";
+import { podWithEnv, reader, secret, WATCHED } from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const SKY = settings("sky", { colour: "blue" });
 const WEB = reader("web", "db");

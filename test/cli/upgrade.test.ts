@@ -6,19 +6,24 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { pathWith } from "../real/programs.ts";
-import { auditMark, auditSince, briefEntry } from "../support/audit-log.ts";
-import { openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { eventually } from "../support/eventually.ts";
-import type { Files } from "../support/git-repository.ts";
-import { deployment, manifestFiles, settings, targetIn } from "../support/kube-manifests.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { nameOf } from "../support/pods-of.ts";
-import { briefEntries, readBranch } from "../support/read-ledger.ts";
-import { admin, describeReal } from "../support/real-cluster.ts";
-import { fromSecret, podWithEnv, secret } from "../support/restart-scene.ts";
-import { lockstep, MAIN, startLockstep } from "../support/run-lockstep.ts";
-import { workload } from "../support/workload-manifests.ts";
-import { openWorkplace, type Workplace } from "../support/workplace.ts";
+import { openEmbeddedWorkplace } from "../support/cli/embedded-workplace.ts";
+import { lockstep, MAIN, startLockstep } from "../support/cli/run-lockstep.ts";
+import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
+import { auditMark, auditSince, briefEntry } from "../support/cluster/audit-log.ts";
+import { nameOf } from "../support/cluster/pods-of.ts";
+import { admin, describeReal } from "../support/cluster/real-cluster.ts";
+import type { Files } from "../support/git/git-repository.ts";
+import { briefEntries, readBranch } from "../support/git/read-ledger.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../support/manifests/kube-manifests.ts";
+import { workload } from "../support/manifests/workload-manifests.ts";
+import { fromSecret, podWithEnv, secret } from "../support/plan/restart-scene.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 /** The last release. A shallow clone lacks it: run `git fetch --unshallow`. */
 const RELEASE = "e4b1e2e";

@@ -2,8 +2,8 @@ import { access, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { lockstep } from "../support/run-lockstep.ts";
+import { openEmbeddedWorkplace } from "../support/cli/embedded-workplace.ts";
+import { lockstep } from "../support/cli/run-lockstep.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
 

@@ -2,11 +2,14 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { listAt, textAt } from "../../src/core/object/json.ts";
-import { checkSchema } from "../support/check-schema.ts";
-import { type EmbeddedWorkplace, openEmbeddedWorkplace } from "../support/embedded-workplace.ts";
-import { eventually } from "../support/eventually.ts";
-import { kubectl } from "../support/kubectl.ts";
-import { lockstep, startLockstep } from "../support/run-lockstep.ts";
+import {
+  type EmbeddedWorkplace,
+  openEmbeddedWorkplace,
+} from "../support/cli/embedded-workplace.ts";
+import { lockstep, startLockstep } from "../support/cli/run-lockstep.ts";
+import { checkSchema } from "../support/documents/check-schema.ts";
+import { kubectl } from "../support/kubectl/kubectl.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const LOGIN = `apiVersion: v1
 kind: Secret

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { openRemoteClone } from "../../src/adapters/git/remote/clone-settings.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { BRANCH } from "../support/ledger-branch.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { BRANCH } from "../support/git/ledger-branch.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 /** More than after which a clone is made anew. */
 const PUSHES = 501;

@@ -10,8 +10,8 @@ import {
   type EmbeddedCluster,
   startEmbeddedCluster,
 } from "../../src/embedded/start-embedded-cluster.ts";
-import { askCluster, type RawRequest } from "../support/ask-cluster.ts";
-import { watchLines } from "../support/watch-lines.ts";
+import { askCluster, type RawRequest } from "../support/embedded/ask-cluster.ts";
+import { watchLines } from "../support/embedded/watch-lines.ts";
 
 const LISTEN = { host: "127.0.0.1", port: 0 };
 const MAPS = "/api/v1/namespaces/default/configmaps";

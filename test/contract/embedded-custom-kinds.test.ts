@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt } from "../../src/core/object/json.ts";
 import type { EmbeddedCluster } from "../../src/embedded/start-embedded-cluster.ts";
-import { askCluster } from "../support/ask-cluster.ts";
-import { eventually } from "../support/eventually.ts";
-import { startBareEmbedded } from "../support/start-bare-embedded.ts";
-import { watchLines } from "../support/watch-lines.ts";
+import { askCluster } from "../support/embedded/ask-cluster.ts";
+import { startBareEmbedded } from "../support/embedded/start-bare-embedded.ts";
+import { watchLines } from "../support/embedded/watch-lines.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WIDGETS = "/apis/example.com/v1/namespaces/default/widgets";

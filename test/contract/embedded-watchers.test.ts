@@ -4,7 +4,7 @@ import {
   type EmbeddedCluster,
   startEmbeddedCluster,
 } from "../../src/embedded/start-embedded-cluster.ts";
-import { askCluster } from "../support/ask-cluster.ts";
+import { askCluster } from "../support/embedded/ask-cluster.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
 

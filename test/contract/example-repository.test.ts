@@ -11,7 +11,7 @@ import { commitEdit } from "../../src/adapters/git/example/work-tree.ts";
 import { LocalRepository } from "../../src/adapters/git/local/repository.ts";
 import { seedExample } from "../../src/adapters/git/surroundings.ts";
 import { ENVIRONMENT } from "../real/environment.ts";
-import { readConfig } from "../support/config-text.ts";
+import { readConfig } from "../support/cli/config-text.ts";
 
 const run = promisify(execFile);
 

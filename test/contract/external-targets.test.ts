@@ -7,14 +7,14 @@ import {
   fetchNamed,
   named,
   SERVER_PASSWORD,
-} from "../support/ask-external.ts";
+} from "../support/network/ask-external.ts";
 import {
   saysJson,
   saysStatus,
   saysVersion,
   startVersionServer,
   type VersionServer,
-} from "../support/version-server.ts";
+} from "../support/network/version-server.ts";
 
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
 const AT_9 = { kind: "version", version: "9.1.0" };

@@ -3,9 +3,9 @@ import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { eventually } from "../support/eventually.ts";
-import { type ScriptedApi, sendJson, startScriptedApi } from "../support/scripted-api.ts";
-import { SILENT_LOG } from "../support/system-ports.ts";
+import { type ScriptedApi, sendJson, startScriptedApi } from "../support/network/scripted-api.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { SILENT_LOG } from "../support/time/system-ports.ts";
 
 const [JOB, CONFIG_MAP] = [
   { apiVersion: "batch/v1", kind: "Job" },

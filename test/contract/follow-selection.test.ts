@@ -3,10 +3,10 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
-import { CONFIG_MAPS, namesIn } from "../support/config-maps.ts";
-import { eventually } from "../support/eventually.ts";
-import { type ScriptedApi, sendJson, startScriptedApi } from "../support/scripted-api.ts";
-import { SILENT_LOG } from "../support/system-ports.ts";
+import { CONFIG_MAPS, namesIn } from "../support/cluster/config-maps.ts";
+import { type ScriptedApi, sendJson, startScriptedApi } from "../support/network/scripted-api.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { SILENT_LOG } from "../support/time/system-ports.ts";
 
 const KIND = {
   group: "",

@@ -1,8 +1,12 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Json } from "../../src/core/object/json.ts";
 import type { ForgePort } from "../../src/ports/forge-port.ts";
-import { forgeRefusal } from "../support/forge-refusal.ts";
-import { makeGitHubWorld, makeGitLabWorld, type PlayedWorld } from "../support/forge-world.ts";
+import { forgeRefusal } from "../support/forge/forge-refusal.ts";
+import {
+  makeGitHubWorld,
+  makeGitLabWorld,
+  type PlayedWorld,
+} from "../support/forge/forge-world.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -4,9 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ForgePort } from "../../src/ports/forge-port.ts";
-import { forgeRefusal } from "../support/forge-refusal.ts";
-import { makeGitHubWorld, makeGitLabWorld, type PlayedWorld } from "../support/forge-world.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { forgeRefusal } from "../support/forge/forge-refusal.ts";
+import {
+  makeGitHubWorld,
+  makeGitLabWorld,
+  type PlayedWorld,
+} from "../support/forge/forge-world.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { makeGitHubWorld, makeGitLabWorld } from "../support/forge-world.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { makeGitHubWorld, makeGitLabWorld } from "../support/forge/forge-world.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { beforeEach, describe, expect, test } from "vitest";
-import { HOOK_SECRET, type HookBench, openHookBench } from "../support/hook-bench.ts";
-import { githubHeaders, sendHook } from "../support/send-hook.ts";
+import { HOOK_SECRET, type HookBench, openHookBench } from "../support/web/hook-bench.ts";
+import { githubHeaders, sendHook } from "../support/web/send-hook.ts";
 
 const MIB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { HOOK_SECRET, type HookBench, openHookBench } from "../support/hook-bench.ts";
+import { HOOK_SECRET, type HookBench, openHookBench } from "../support/web/hook-bench.ts";
 import {
   forgejoHeaders,
   giteaHeaders,
@@ -12,7 +12,7 @@ import {
   gitlabHeaders,
   hmacOf,
   sendHook,
-} from "../support/send-hook.ts";
+} from "../support/web/send-hook.ts";
 
 const GITHUB_PUSH = JSON.stringify({
   ref: "refs/heads/main",

@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { git } from "../support/git-repository.ts";
-import { type GitWorld, makeFolderWorld } from "../support/git-world.ts";
-import { BRANCH, change, hurriedClock, PATH } from "../support/ledger-branch.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { git } from "../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld } from "../support/git/git-world.ts";
+import { BRANCH, change, hurriedClock, PATH } from "../support/git/ledger-branch.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 describe("a ledger in a folder", { timeout: 60_000 }, () => {
   let world: GitWorld;

@@ -1,10 +1,10 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { BRANCH, change, show } from "../support/ledger-branch.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { BRANCH, change, show } from "../support/git/ledger-branch.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 describe("a ledger behind https", { timeout: 60_000 }, () => {
   let world: ServedWorld;

@@ -1,9 +1,16 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git-world.ts";
-import { BRANCH, change, contents, hurriedClock, PATH, show } from "../support/ledger-branch.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git/git-world.ts";
+import {
+  BRANCH,
+  change,
+  contents,
+  hurriedClock,
+  PATH,
+  show,
+} from "../support/git/ledger-branch.ts";
 
 describe.each([
   { place: "a folder", make: makeFolderWorld },

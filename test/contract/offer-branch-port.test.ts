@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { OfferBranchPort } from "../../src/ports/offer-branch-port.ts";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
 
 const BRANCH = "lockstep/demo/shop-adopt";
 const FILES = { "shop/web.yaml": "replicas: 1\n", "shop/db.yaml": "size: 1\n", README: "hello\n" };

@@ -2,11 +2,11 @@ import { afterEach, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
 import type { HubPace } from "../../src/web/events/hub.ts";
 import { startPageServer } from "../../src/web/page-server.ts";
-import { ask } from "../support/ask.ts";
-import { type EventStream, openEventStream } from "../support/event-stream.ts";
-import { type FakeView, fakeView } from "../support/fake-view.ts";
-import { pageOf, pageStack } from "../support/page-builder.ts";
-import { NOW_MS, objectStatus, stackStatus } from "../support/status-builder.ts";
+import { type FakeView, fakeView } from "../support/agent/fake-view.ts";
+import { NOW_MS, objectStatus, stackStatus } from "../support/documents/status-builder.ts";
+import { ask } from "../support/web/ask.ts";
+import { type EventStream, openEventStream } from "../support/web/event-stream.ts";
+import { pageOf, pageStack } from "../support/web/page-builder.ts";
 
 const closing: (() => Promise<void> | void)[] = [];
 

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { change, hurriedClock } from "../support/ledger-branch.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { change, hurriedClock } from "../support/git/ledger-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
 

@@ -1,10 +1,10 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { BRANCH, change, contents, PATH } from "../support/ledger-branch.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { BRANCH, change, contents, PATH } from "../support/git/ledger-branch.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 let world: ServedWorld;
 beforeAll(async () => {

@@ -5,14 +5,14 @@ import { expect, test } from "vitest";
 import { abandonRenders } from "../../src/adapters/render/process/exit.ts";
 import { type PassOutcome, runPass } from "../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../src/agent/source/tracker.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
 import {
   chart,
   type Files,
   folderWith,
   openRenderStack,
   type RenderStack,
-} from "../support/render-stack.ts";
+} from "../support/stack/render-stack.ts";
 
 const APP = {
   "app/kustomization.yaml": "resources: [a.yaml]",

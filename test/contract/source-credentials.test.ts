@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { commitFiles } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 describe("a source behind https that wants credentials", { timeout: 60_000 }, () => {
   const TOKEN = "s3cret-token/+=";

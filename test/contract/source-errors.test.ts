@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { renderPktLine } from "../../src/adapters/git/transport/pkt-line.ts";
 import { freePorts } from "../real/free-ports.ts";
-import { commitFiles } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { makeCertificate } from "../support/make-certificate.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
+import { makeCertificate } from "../support/network/make-certificate.ts";
 
 const token = "s3cret-value";
 let world: ServedWorld;

@@ -2,10 +2,10 @@ import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
-import { commitFiles, git, makeRepository } from "../support/git-repository.ts";
-import { type GitWorld, makeFolderWorld } from "../support/git-world.ts";
-import { realClock } from "../support/real-clock.ts";
-import { briefTree, refusalOf, textAt } from "../support/source-texts.ts";
+import { commitFiles, git, makeRepository } from "../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld } from "../support/git/git-world.ts";
+import { briefTree, refusalOf, textAt } from "../support/git/source-texts.ts";
+import { realClock } from "../support/time/real-clock.ts";
 
 describe("a source in a folder", { timeout: 60_000 }, () => {
   let world: GitWorld;

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { appendFile, chmod, readdir, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { briefTree, refusalOf, textAt } from "../support/source-texts.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { briefTree, refusalOf, textAt } from "../support/git/source-texts.ts";
 
 describe("a source behind https", { timeout: 60_000 }, () => {
   let world: ServedWorld;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git-world.ts";
-import { briefTree, refusalOf, textAt } from "../support/source-texts.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git/git-world.ts";
+import { briefTree, refusalOf, textAt } from "../support/git/source-texts.ts";
 
 const NOWHERE = "0123456789abcdef0123456789abcdef01234567";
 

@@ -2,8 +2,8 @@ import { createServer, type Server } from "node:http";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { commitFiles } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
 
 let world: ServedWorld;
 let proxy: {

@@ -1,9 +1,9 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git-world.ts";
-import { refusalOf, textAt } from "../support/source-texts.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld, makeServedWorld } from "../support/git/git-world.ts";
+import { refusalOf, textAt } from "../support/git/source-texts.ts";
 
 async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });

@@ -5,10 +5,10 @@ import type { RunningServer } from "../../src/web/http/listener.ts";
 import { type ServerOptions, startServer } from "../../src/web/http/server.ts";
 import { type PageOptions, startPageServer } from "../../src/web/page-server.ts";
 import { startProbesServer } from "../../src/web/probes-server.ts";
-import { ask } from "../support/ask.ts";
-import { fakeView } from "../support/fake-view.ts";
-import { pageOf, pageStack } from "../support/page-builder.ts";
-import { driftStatus, NOW_MS, stackStatus } from "../support/status-builder.ts";
+import { fakeView } from "../support/agent/fake-view.ts";
+import { driftStatus, NOW_MS, stackStatus } from "../support/documents/status-builder.ts";
+import { ask } from "../support/web/ask.ts";
+import { pageOf, pageStack } from "../support/web/page-builder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 

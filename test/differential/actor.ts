@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Agent, request } from "undici";
 import { z } from "zod";
 import { isJsonObject, type Json, type JsonObject, textAt } from "../../src/core/object/json.ts";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** One request and what came back, as it stands in a transcript. */
 export interface Exchange {

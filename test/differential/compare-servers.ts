@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { describe, expect, inject, test } from "vitest";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 import { Actor, type Exchange } from "./actor.ts";
 import { normalizeTranscript } from "./normalize-transcript.ts";
 import type { Scenario } from "./scenario.ts";

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
-import type { KubeAddress } from "../support/kube-client.ts";
-import { suiteSize } from "../support/soak.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 import { Actor, type Exchange } from "./actor.ts";
 import { describeBoth, playOnBoth } from "./compare-servers.ts";
 import { playHistory } from "./history.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { ForgePort } from "../../src/ports/forge-port.ts";
-import type { GiteaWorld } from "../support/forge-world.ts";
-import { makeFolderWorld } from "../support/git-world.ts";
-import { BRANCH, change, hurriedClock } from "../support/ledger-branch.ts";
-import { refusalOf } from "../support/source-texts.ts";
-import { useGitea } from "../support/use-gitea.ts";
+import type { GiteaWorld } from "../support/forge/forge-world.ts";
+import { useGitea } from "../support/forge/use-gitea.ts";
+import { makeFolderWorld } from "../support/git/git-world.ts";
+import { BRANCH, change, hurriedClock } from "../support/git/ledger-branch.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -5,8 +5,8 @@ import {
   makeGiteaWorld,
   makeGitHubWorld,
   makeGitLabWorld,
-} from "../support/forge-world.ts";
-import { refusalOf } from "../support/source-texts.ts";
+} from "../support/forge/forge-world.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 

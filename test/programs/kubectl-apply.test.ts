@@ -1,3 +1,3 @@
-import { talkWithKubectl } from "../support/talk-with-kubectl.ts";
+import { talkWithKubectl } from "../support/kubectl/talk-with-kubectl.ts";
 
 talkWithKubectl("apply");

@@ -1,4 +1,4 @@
-import { talkWithKubectl } from "../support/talk-with-kubectl.ts";
+import { talkWithKubectl } from "../support/kubectl/talk-with-kubectl.ts";
 
 talkWithKubectl("workloads");
 // It empties the node, so it has a cluster of its own.

@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openOfferBranch } from "../../src/adapters/git/branches/proposal-branch.ts";
 import { openLedger } from "../../src/adapters/git/branches/report-branch.ts";
 import { openCommitSigner } from "../../src/adapters/git/signing/commit-signer.ts";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { BRANCH, change, hurriedClock } from "../support/ledger-branch.ts";
-import { makeSshKey, verifyCommit } from "../support/make-ssh-key.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { BRANCH, change, hurriedClock } from "../support/git/ledger-branch.ts";
+import { makeSshKey, verifyCommit } from "../support/git/make-ssh-key.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openCommitSigner } from "../../src/adapters/git/signing/commit-signer.ts";
-import { makeSshKey } from "../support/make-ssh-key.ts";
-import { refusalOf } from "../support/source-texts.ts";
+import { makeSshKey } from "../support/git/make-ssh-key.ts";
+import { refusalOf } from "../support/git/source-texts.ts";
 
 let folder: string;
 beforeAll(async () => {

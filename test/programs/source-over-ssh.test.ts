@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../real/free-ports.ts";
 import { programPath } from "../real/programs.ts";
-import { commitFiles, git, makeRepository } from "../support/git-repository.ts";
-import { type GitWorld, makeWorld } from "../support/git-world.ts";
-import { refusalOf, textAt } from "../support/source-texts.ts";
-import { generateSshKey, type SshServer, startSshServer } from "../support/ssh-server.ts";
+import { commitFiles, git, makeRepository } from "../support/git/git-repository.ts";
+import { type GitWorld, makeWorld } from "../support/git/git-world.ts";
+import { refusalOf, textAt } from "../support/git/source-texts.ts";
+import { generateSshKey, type SshServer, startSshServer } from "../support/git/ssh-server.ts";
 
 /** Reads the request and never answers; ends when the client disconnects. */
 const HANG = "cat >/dev/null; exit";

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { SourcePort } from "../../src/ports/source-port.ts";
 import { programPath } from "../real/programs.ts";
-import { commitFiles, git } from "../support/git-repository.ts";
-import { makeServedWorld, type ServedWorld } from "../support/git-world.ts";
-import { signTip } from "../support/signed-tip.ts";
-import { refusalOf, textAt } from "../support/source-texts.ts";
-import { generateSshKey } from "../support/ssh-server.ts";
+import { commitFiles, git } from "../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../support/git/git-world.ts";
+import { signTip } from "../support/git/signed-tip.ts";
+import { refusalOf, textAt } from "../support/git/source-texts.ts";
+import { generateSshKey } from "../support/git/ssh-server.ts";
 
 type Format = "ssh" | "openpgp";
 

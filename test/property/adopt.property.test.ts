@@ -8,10 +8,10 @@ import { parseFile } from "../../src/core/manifest/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
 import { type Json, type Step, valueAt } from "../../src/core/object/json.ts";
 import { formatPath, type PathElement } from "../../src/core/ownership/fields/path.ts";
-import { changedLines, commentsAbove, ownLines } from "../support/changed-lines.ts";
-import { drawLiveEdit, type LiveEdit } from "../support/draw-live-edit.ts";
-import { drawYaml } from "../support/draw-yaml.ts";
-import { runs } from "../support/property-runs.ts";
+import { changedLines, commentsAbove, ownLines } from "../support/adopt/changed-lines.ts";
+import { drawLiveEdit, type LiveEdit } from "../support/adopt/draw-live-edit.ts";
+import { drawYaml } from "../support/adopt/draw-yaml.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const FILE = "stack/gadgets.yaml";
 

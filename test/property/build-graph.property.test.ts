@@ -9,8 +9,8 @@ import { findComponents } from "../../src/core/graph/order/components.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
-import { graphOf, idFrom, manifest } from "../support/graph-builders.ts";
-import { runs } from "../support/property-runs.ts";
+import { graphOf, idFrom, manifest } from "../support/plan/graph-builders.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const SUFFIXES = ["", "@exists", "@ready", "@lockstep", "@none", "@>=1 <2"];

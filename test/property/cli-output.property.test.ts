@@ -14,7 +14,7 @@ import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
 import { textWidth } from "../../src/cli/terminal/text-width.ts";
 import { redactAgain } from "../../src/core/documents/redaction.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
-import { NOW_MS } from "../support/status-builder.ts";
+import { NOW_MS } from "../support/documents/status-builder.ts";
 
 /** Anything that moves a cursor, colours, hides or turns text. */
 const HARMFUL = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/u;

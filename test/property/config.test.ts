@@ -4,8 +4,8 @@ import { describe, expect, test } from "vitest";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { checkManagerPattern } from "../../src/core/config/values/rules.ts";
 import { checkSchedule } from "../../src/core/config/values/schedule.ts";
-import { MINIMAL_CONFIG } from "../support/config-text.ts";
-import { runs } from "../support/property-runs.ts";
+import { MINIMAL_CONFIG } from "../support/cli/config-text.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const KEYS = [
   "cluster",

@@ -4,11 +4,11 @@ import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { type JsonObject, textAt } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
 import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
-import { decide } from "../support/decide.ts";
-import { long, manifest } from "../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD, runningAt } from "../support/look-builder.ts";
-import { runs } from "../support/property-runs.ts";
-import { withStatus } from "../support/server-side-apply.ts";
+import { withStatus } from "../support/agent/server-side-apply.ts";
+import { decide } from "../support/plan/decide.ts";
+import { long, manifest } from "../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, OLD, runningAt } from "../support/plan/look-builder.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const RUNS = runs(60);
 

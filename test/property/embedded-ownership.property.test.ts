@@ -23,9 +23,9 @@ import { fieldPathText } from "../../src/embedded/ownership/field-path-text.ts";
 import { mergeValues } from "../../src/embedded/ownership/merge-values.ts";
 import { ownedSet } from "../../src/embedded/ownership/owned-set.ts";
 import { removePaths } from "../../src/embedded/ownership/remove-paths.ts";
-import { playWrites, type Write } from "../support/ownership-history.ts";
-import { runs } from "../support/property-runs.ts";
-import { ownersOf, WIDGET } from "../support/tracked-kinds.ts";
+import { playWrites, type Write } from "../support/ownership/ownership-history.ts";
+import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const { schema } = WIDGET;
 const TEXT = fc.constantFrom("1", "2");

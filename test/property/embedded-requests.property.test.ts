@@ -4,7 +4,7 @@ import { isJsonEqual, isJsonObject, type Json } from "../../src/core/object/json
 import { jsonPatch, type PatchOperation } from "../../src/embedded/requests/json-patch.ts";
 import { mergePatch } from "../../src/embedded/requests/merge-patch.ts";
 import { scanJson } from "../../src/embedded/requests/scan-json.ts";
-import { runs } from "../support/property-runs.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const TOKENS = '{ } [ ] " : , 0 1 - + . e \\ u a t r l s n'.split(" ");
 

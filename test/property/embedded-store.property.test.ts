@@ -8,8 +8,8 @@ import {
   openTestStore,
   place,
   put,
-} from "../support/embedded-store.ts";
-import { runs } from "../support/property-runs.ts";
+} from "../support/embedded/embedded-store.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const KEYS = ["a/x", "a/y", "b/x", "a-b/x", "c"];
 

@@ -1,8 +1,14 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { FightRules } from "../../src/core/drift/fights/fight.ts";
-import { FIGHT_RULES, HOUR_MS, MINUTE_MS, type Move, playFight } from "../support/play-fight.ts";
-import { runs } from "../support/property-runs.ts";
+import {
+  FIGHT_RULES,
+  HOUR_MS,
+  MINUTE_MS,
+  type Move,
+  playFight,
+} from "../support/drift/play-fight.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const WINDOW_MS = FIGHT_RULES.windowMs;
 

@@ -8,7 +8,7 @@ import type { Json, JsonObject } from "../../src/core/object/json.ts";
 import { assessHealth } from "../../src/core/rollout/health/health.ts";
 import { assessProgress } from "../../src/core/rollout/health/progress.ts";
 import { readVersions } from "../../src/core/rollout/versions/running.ts";
-import { runs } from "../support/property-runs.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const KINDS = [
   ["v1", "Pod"],

@@ -7,7 +7,7 @@ import type { WrittenManifest } from "../../src/core/manifest/manifest.ts";
 import { assembleManifests } from "../../src/core/manifest/parsing/assembly.ts";
 import { parseFile } from "../../src/core/manifest/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
-import { runs } from "../support/property-runs.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 /** Pieces that make YAML break in many ways when they are put together at random. */
 const piece = fc.constantFrom(

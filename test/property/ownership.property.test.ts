@@ -19,8 +19,8 @@ import {
 import { formatFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../src/core/ownership/fields/manager-entry.ts";
 import { planTransfer } from "../../src/core/ownership/transfer.ts";
-import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership-model.ts";
-import { runs } from "../support/property-runs.ts";
+import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/ownership-model.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 /** A tree whose field names say what they hold, as a schema would. */
 const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject }>((tie) => ({

@@ -6,8 +6,9 @@ import { objectKey } from "../../src/core/object/object-id.ts";
 import { learnOutcomes } from "../../src/core/plan/memory.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
-import { decide } from "../support/decide.ts";
-import { manifest, yaml } from "../support/graph-builders.ts";
+import { applyObject, editObject, patchOwners } from "../support/agent/server-side-apply.ts";
+import { decide } from "../support/plan/decide.ts";
+import { manifest, yaml } from "../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -15,10 +16,9 @@ import {
   lookOf,
   NEW,
   type WrittenLook,
-} from "../support/look-builder.ts";
-import { planLines } from "../support/plan-lines.ts";
-import { runs } from "../support/property-runs.ts";
-import { applyObject, editObject, patchOwners } from "../support/server-side-apply.ts";
+} from "../support/plan/look-builder.ts";
+import { planLines } from "../support/plan/plan-lines.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 /** Each run decides a whole pass, often twice. */
 const RUNS = runs(50);

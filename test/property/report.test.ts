@@ -6,8 +6,8 @@ import { describeDrift } from "../../src/core/report/entries/drift.ts";
 import { parseReport } from "../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../src/core/report/queue.ts";
-import { runs } from "../support/property-runs.ts";
-import { graphOf } from "../support/report-builder.ts";
+import { graphOf } from "../support/documents/report-builder.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const SECRET = "hunter2-0123456789";
 

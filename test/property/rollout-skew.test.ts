@@ -1,6 +1,5 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { runs } from "../support/property-runs.ts";
 import {
   edit,
   isConverged,
@@ -12,7 +11,8 @@ import {
   type Wish,
   type WorldObject,
   type WorldWrite,
-} from "../support/rollout-world.ts";
+} from "../support/rollout/rollout-world.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 /** What happens to the world between or in passes. */
 type Happening =

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { runPass } from "../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../src/agent/source/tracker.ts";
-import type { FakeEntry } from "../support/fake-source.ts";
-import { configMapText, openFakeStack } from "../support/fake-stack.ts";
-import { runs } from "../support/property-runs.ts";
+import type { FakeEntry } from "../support/agent/fake-source.ts";
+import { configMapText, openFakeStack } from "../support/agent/fake-stack.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 type Tree = Readonly<Record<string, FakeEntry>>;
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { KubeClient } from "../support/kube-client.ts";
+import { KubeClient } from "../support/cluster/kube-client.ts";
 import type { ChildProgram, ChildPrograms } from "./child-programs.ts";
 import { addressOf, type ControlPlanePlan } from "./control-plane-plan.ts";
 import { programPath } from "./programs.ts";

@@ -1,6 +1,6 @@
 import type { TestProject } from "vitest/node";
-import type { KubeAddress } from "../support/kube-client.ts";
-import { startBareEmbedded } from "../support/start-bare-embedded.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
+import { startBareEmbedded } from "../support/embedded/start-bare-embedded.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 

@@ -1,4 +1,4 @@
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** All that a test process needs to know about the running control plane; plain data, so it crosses processes. */
 export interface ClusterAddress extends KubeAddress {

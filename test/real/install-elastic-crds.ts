@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { eventually } from "../support/eventually.ts";
-import { type KubeClient, targetOf } from "../support/kube-client.ts";
+import { type KubeClient, targetOf } from "../support/cluster/kube-client.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 const FIXTURE = join(import.meta.dirname, "../fixtures/elastic-crds.yaml");
 

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { isJsonObject, type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
-import { type KubeClient, KubeRefusal, targetOf } from "../support/kube-client.ts";
-import { type ElasticStatus, setElasticStatus } from "../support/set-elastic-status.ts";
+import { type KubeClient, KubeRefusal, targetOf } from "../support/cluster/kube-client.ts";
+import { type ElasticStatus, setElasticStatus } from "../support/rollout/set-elastic-status.ts";
 
 const LOOK_EVERY_MS = 500;
 

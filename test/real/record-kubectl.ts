@@ -1,10 +1,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { holdTalk } from "../support/hold-talk.ts";
-import { findKubectls } from "../support/kubectl-programs.ts";
-import { joinOutputs, parseTalk, renderTalk } from "../support/kubectl-talk.ts";
-import { readAddress } from "../support/read-address.ts";
-import { type TalkFile, talksAbout } from "../support/talk-file.ts";
+import { readAddress } from "../support/cluster/read-address.ts";
+import { holdTalk } from "../support/kubectl/hold-talk.ts";
+import { findKubectls } from "../support/kubectl/kubectl-programs.ts";
+import { joinOutputs, parseTalk, renderTalk } from "../support/kubectl/kubectl-talk.ts";
+import { type TalkFile, talksAbout } from "../support/kubectl/talk-file.ts";
 
 // Holds talks of `test/programs/kubectl-talks` with a real cluster (`npm run testbed`) and writes down what it printed.
 

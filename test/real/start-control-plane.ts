@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { request } from "undici";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import { KubeClient } from "../support/kube-client.ts";
+import { KubeClient } from "../support/cluster/kube-client.ts";
 import { ApiServer } from "./api-server.ts";
 import { type ChildProgram, ChildPrograms } from "./child-programs.ts";
 import type { ClusterAddress } from "./cluster-address.ts";

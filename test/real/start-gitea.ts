@@ -5,7 +5,7 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { request } from "undici";
-import { GiteaClient } from "../support/gitea-client.ts";
+import { GiteaClient } from "../support/forge/gitea-client.ts";
 import { ChildPrograms } from "./child-programs.ts";
 import { freePorts } from "./free-ports.ts";
 import { programPath } from "./programs.ts";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { KubeClient } from "../support/kube-client.ts";
+import { KubeClient } from "../support/cluster/kube-client.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
 import { playElasticOperator } from "./play-elastic-operator.ts";

@@ -1,5 +1,5 @@
 import { writeFile } from "node:fs/promises";
-import type { KubeAddress } from "../support/kube-client.ts";
+import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** Writes a kubeconfig (JSON is YAML) for one user; returns its path. */
 export async function writeKubeconfig(

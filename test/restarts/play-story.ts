@@ -1,16 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
-import { auditMark } from "../support/audit-log.ts";
-import { eventually } from "../support/eventually.ts";
-import { type FollowedTemplates, followTemplates } from "../support/follow-templates.ts";
-import { hasCaughtUp } from "../support/has-caught-up.ts";
-import type { Target } from "../support/kube-client.ts";
-import { manifestFiles } from "../support/kube-manifests.ts";
-import { admin } from "../support/real-cluster.ts";
-import { create } from "../support/restart-scene.ts";
-import { strayWrites } from "../support/stray-writes.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../support/test-stack.ts";
+import { auditMark } from "../support/cluster/audit-log.ts";
+import type { Target } from "../support/cluster/kube-client.ts";
+import { admin } from "../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../support/manifests/kube-manifests.ts";
+import { create } from "../support/plan/restart-scene.ts";
+import { type FollowedTemplates, followTemplates } from "../support/rollout/follow-templates.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { hasCaughtUp } from "../support/stack/has-caught-up.ts";
+import { strayWrites } from "../support/stack/stray-writes.ts";
+import { openTestStack, type TestStack, type WhenDone } from "../support/stack/test-stack.ts";
 import { type Expected, expectAfter, expectStart } from "./expect-templates.ts";
 import {
   type AgentAct,

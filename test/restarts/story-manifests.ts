@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { WATCHED } from "../support/restart-scene.ts";
+import { WATCHED } from "../support/plan/restart-scene.ts";
 import type { StorySource, StoryState, StoryWorkload } from "./story.ts";
 
 /** The manifests of Git for a state. */

@@ -1,4 +1,4 @@
-import { suiteSize } from "../support/soak.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 
 /** Several sequences share one stack, and stacks are played side by side. */
 const GROUP = 5;

@@ -1,10 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { elasticTarget } from "../support/elastic-objects.ts";
-import type { KubeClient } from "../support/kube-client.ts";
-import { type ElasticStatus, setElasticStatus } from "../support/set-elastic-status.ts";
+import type { KubeClient } from "../support/cluster/kube-client.ts";
+import { elasticTarget } from "../support/rollout/elastic-objects.ts";
+import { type ElasticStatus, setElasticStatus } from "../support/rollout/set-elastic-status.ts";
 import type { Part } from "./draw-story.ts";
-import type { History } from "./observer/history.ts";
-import { hasHiddenPods, isSettled } from "./observer/history.ts";
+import { type History, hasHiddenPods, isSettled } from "./observer/history.ts";
 import type { Sight } from "./observer/sight.ts";
 import { versionText } from "./write-manifest.ts";
 

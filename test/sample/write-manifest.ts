@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { elasticObject } from "../support/elastic-objects.ts";
-import { workload } from "../support/workload-manifests.ts";
+import { workload } from "../support/manifests/workload-manifests.ts";
+import { elasticObject } from "../support/rollout/elastic-objects.ts";
 import type { Part, Wish } from "./draw-story.ts";
 
 const GROUPS = {

@@ -1,4 +1,4 @@
-import { suiteSize } from "../support/soak.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 import { compileLater } from "./compile-later.ts";
 import { Story } from "./story.ts";
 

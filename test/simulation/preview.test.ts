@@ -4,11 +4,11 @@ import { previewStack } from "../../src/agent/operations/preview.ts";
 import { runPass } from "../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../src/agent/source/tracker.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../support/fake-stack.ts";
-import { short } from "../support/graph-builders.ts";
-import { keyFrom } from "../support/look-builder.ts";
-import { runs } from "../support/property-runs.ts";
-import { editObject } from "../support/server-side-apply.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
+import { editObject } from "../support/agent/server-side-apply.ts";
+import { short } from "../support/plan/graph-builders.ts";
+import { keyFrom } from "../support/plan/look-builder.ts";
+import { runs } from "../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
 /** More than any state here needs; one that never rests fails. */

@@ -15,7 +15,7 @@ import type {
   Selection,
   ServedKind,
 } from "../../src/ports/cluster-port.ts";
-import { patchOwners } from "../support/server-side-apply.ts";
+import { patchOwners } from "../support/agent/server-side-apply.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** The agent's process has ended in the middle of something. */

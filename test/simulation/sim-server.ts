@@ -14,7 +14,7 @@ import {
   editObject,
   isOutdated,
   replaceObject,
-} from "../support/server-side-apply.ts";
+} from "../support/agent/server-side-apply.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 import { idOfRole, isHidden, type Role, versionText } from "./wish.ts";
 

@@ -1,6 +1,6 @@
 import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
 import { generationOf } from "../../src/core/object/live-object.ts";
-import { withStatus } from "../support/server-side-apply.ts";
+import { withStatus } from "../support/agent/server-side-apply.ts";
 import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 import { isHidden, type LiveSpec, readSpec, versionText } from "./wish.ts";
 

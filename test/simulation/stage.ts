@@ -1,6 +1,6 @@
 import { type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
 import { generationOf, isTerminating } from "../../src/core/object/live-object.ts";
-import { applyObject } from "../support/server-side-apply.ts";
+import { applyObject } from "../support/agent/server-side-apply.ts";
 import {
   type Commit,
   type CommitWish,

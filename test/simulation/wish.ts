@@ -1,7 +1,7 @@
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../src/core/object/json.ts";
 import type { ObjectId } from "../../src/core/object/object-id.ts";
-import { idFrom } from "../support/graph-builders.ts";
+import { idFrom } from "../support/plan/graph-builders.ts";
 
 /** The kinds of the play: two whose pods cannot be seen, and two whose pods can. */
 export type SimKind = "Elasticsearch" | "Kibana" | "StatefulSet.apps" | "Deployment.apps";

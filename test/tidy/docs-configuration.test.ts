@@ -4,7 +4,7 @@ import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { writtenConfig } from "../../src/core/config/parsing/schema.ts";
-import { formatJson } from "../support/format-json.ts";
+import { formatJson } from "../support/documents/format-json.ts";
 import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
 
 type JsonSchema = z.core.JSONSchema.JSONSchema;

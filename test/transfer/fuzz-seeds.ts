@@ -1,4 +1,4 @@
-import { suiteSize } from "../support/soak.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 
 /** Several objects share one stack, and stacks are played side by side. */
 const SEEDS = suiteSize({ sample: 80, soak: 320 });

@@ -5,7 +5,7 @@ import {
   type JsonObject,
   listAt,
 } from "../../src/core/object/json.ts";
-import { entriesOf, entryOf, ownedPaths, ownersOf } from "../support/managed-fields.ts";
+import { entriesOf, entryOf, ownedPaths, ownersOf } from "../support/ownership/managed-fields.ts";
 import type { FuzzCase } from "./draw-case.ts";
 import type { Part } from "./kinds.ts";
 import { findLacks, valueIn } from "./merge-parts.ts";

@@ -1,9 +1,9 @@
 import { isJsonObject, type Json, type JsonObject, listAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { KubeRefusal, type Target, targetOf } from "../support/kube-client.ts";
-import { marked } from "../support/kube-manifests.ts";
-import { entryOf } from "../support/managed-fields.ts";
-import { admin } from "../support/real-cluster.ts";
+import { KubeRefusal, type Target, targetOf } from "../support/cluster/kube-client.ts";
+import { admin } from "../support/cluster/real-cluster.ts";
+import { marked } from "../support/manifests/kube-manifests.ts";
+import { entryOf } from "../support/ownership/managed-fields.ts";
 import type { DrawnAct, FuzzCase, Start } from "./draw-case.ts";
 import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";

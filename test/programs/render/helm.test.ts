@@ -11,7 +11,7 @@ import {
   packageChart,
   renderOnce,
   runTool,
-} from "../../support/render-stack.ts";
+} from "../../support/stack/render-stack.ts";
 
 const WORDS = chart("app", "words");
 

@@ -10,7 +10,7 @@ import {
   openRenderStack,
   renderOnce,
   runTool,
-} from "../../support/render-stack.ts";
+} from "../../support/stack/render-stack.ts";
 
 function builtin(kind: string, fields: object): string {
   return stringify({ apiVersion: "builtin", kind, metadata: { name: "plugin" }, ...fields });

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { commitFiles, git, makeRepository } from "../../support/git-repository.ts";
-import { type GitServer, startGitServer } from "../../support/git-server.ts";
-import { configMap, type Files, folderWith, renderOnce } from "../../support/render-stack.ts";
-import { startSshServer } from "../../support/ssh-server.ts";
+import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
+import { type GitServer, startGitServer } from "../../support/git/git-server.ts";
+import { startSshServer } from "../../support/git/ssh-server.ts";
+import { configMap, type Files, folderWith, renderOnce } from "../../support/stack/render-stack.ts";
 
 const BUILT = {
   errors: [],

@@ -8,7 +8,7 @@ import { stringify } from "yaml";
 import { sha256 } from "../../../src/adapters/render/remote/cache.ts";
 import { freePorts } from "../../real/free-ports.ts";
 import { programPath } from "../../real/programs.ts";
-import { makeCertificate } from "../../support/make-certificate.ts";
+import { makeCertificate } from "../../support/network/make-certificate.ts";
 import {
   chart,
   type Files,
@@ -17,7 +17,7 @@ import {
   packageChart,
   renderOnce,
   runTool,
-} from "../../support/render-stack.ts";
+} from "../../support/stack/render-stack.ts";
 
 const BASIC = `Basic ${btoa("robot:open-sesame")}`;
 const BOTH = {

@@ -13,7 +13,7 @@ import {
   openRenderStack,
   renderOnce,
   runTool,
-} from "../../support/render-stack.ts";
+} from "../../support/stack/render-stack.ts";
 
 const PASSWORD = "correct-horse-battery";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { watchText } from "../../../src/adapters/files/file-watch.ts";
-import { eventually } from "../../support/eventually.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 
 const LOOK_MS = 5;
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";
-import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { yaml } from "../../support/graph-builders.ts";
-import { runFakeStack } from "../../support/run-fake-stack.ts";
+import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../support/agent/run-fake-stack.ts";
+import { yaml } from "../../support/plan/graph-builders.ts";
 
 const POLL_MS = 30_000;
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { openSourceCache } from "../../../src/agent/render/source-cache.ts";
 import { checkOut } from "../../../src/agent/source/checkout.ts";
-import { FakeSource } from "../../support/fake-source.ts";
-import { PLAIN_RENDERERS } from "../../support/plain-renderers.ts";
+import { FakeSource } from "../../support/agent/fake-source.ts";
+import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
 
 interface Meta {
   readonly name: string;

@@ -3,9 +3,9 @@ import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pu
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import { readOffers } from "../../../src/core/offer/storage.ts";
-import { configMapText, openFakeStack } from "../../support/fake-stack.ts";
-import { found, offered } from "../../support/offer-builder.ts";
-import { EVERY_MS, look, OFFERING, openOffering, pass } from "../../support/offer-world.ts";
+import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, look, OFFERING, openOffering, pass } from "../../support/agent/offer-world.ts";
+import { found, offered } from "../../support/documents/offer-builder.ts";
 
 describe("the pull request of a stack", () => {
   test("is opened once for a drift, with the edit, the labels and the number in the status", async () => {

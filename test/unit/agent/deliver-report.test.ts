@@ -3,10 +3,10 @@ import { flushReport, reportDrift, settleReport } from "../../../src/agent/publi
 import { closeStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
-import { settle } from "../../support/fake-clock.ts";
-import type { FakeLedger } from "../../support/fake-ledger.ts";
-import { openFakeStack } from "../../support/fake-stack.ts";
-import { drifts, JSON_FILE, stored } from "../../support/report-world.ts";
+import type { FakeLedger } from "../../support/agent/fake-ledger.ts";
+import { openFakeStack } from "../../support/agent/fake-stack.ts";
+import { drifts, JSON_FILE, stored } from "../../support/agent/report-world.ts";
+import { settle } from "../../support/time/fake-clock.ts";
 
 const EVERY_MS = 300_000;
 const RETRY_MS = 30_000;

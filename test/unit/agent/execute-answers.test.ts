@@ -3,11 +3,11 @@ import { executeAnswers, type StepOutcome } from "../../../src/agent/apply/steps
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { annotationOf } from "../../../src/core/object/live-object.ts";
-import { FakeCluster } from "../../support/fake-cluster.ts";
-import { manifest } from "../../support/graph-builders.ts";
-import { appliedAt, NEW } from "../../support/look-builder.ts";
-import { objectPlan, planOf, writeStep } from "../../support/plan-builder.ts";
-import { editObject } from "../../support/server-side-apply.ts";
+import { FakeCluster } from "../../support/agent/fake-cluster.ts";
+import { editObject } from "../../support/agent/server-side-apply.ts";
+import { manifest } from "../../support/plan/graph-builders.ts";
+import { appliedAt, NEW } from "../../support/plan/look-builder.ts";
+import { objectPlan, planOf, writeStep } from "../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 

@@ -5,12 +5,12 @@ import { ClusterError } from "../../../src/core/base/errors.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import type { WriteStep } from "../../../src/core/plan/model/plan.ts";
-import { decide } from "../../support/decide.ts";
-import { FakeCluster } from "../../support/fake-cluster.ts";
-import { manifest, yaml } from "../../support/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf, NEW } from "../../support/look-builder.ts";
-import { objectPlan, planOf, writeStep } from "../../support/plan-builder.ts";
-import { editObject } from "../../support/server-side-apply.ts";
+import { FakeCluster } from "../../support/agent/fake-cluster.ts";
+import { editObject } from "../../support/agent/server-side-apply.ts";
+import { decide } from "../../support/plan/decide.ts";
+import { manifest, yaml } from "../../support/plan/graph-builders.ts";
+import { appliedAt, keyFrom, lookOf, NEW } from "../../support/plan/look-builder.ts";
+import { objectPlan, planOf, writeStep } from "../../support/plan/plan-builder.ts";
 
 /** A create of a ConfigMap after others. */
 function create(name: string, ...after: readonly string[]): WriteStep {

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { readAutoscalers, selectAutoscalers } from "../../../src/agent/cache/autoscalers.ts";
 import { followSelections } from "../../../src/agent/cache/watches.ts";
 import { kindKey } from "../../../src/core/object/object-id.ts";
-import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { manifest, yaml } from "../../support/graph-builders.ts";
-import { desiredOf } from "../../support/look-builder.ts";
+import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { manifest, yaml } from "../../support/plan/graph-builders.ts";
+import { desiredOf } from "../../support/plan/look-builder.ts";
 
 const KEDA = "ScaledObject.keda.sh";
 const HPA = "HorizontalPodAutoscaler.autoscaling";

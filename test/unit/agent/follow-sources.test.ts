@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { readSources, selectSources } from "../../../src/agent/cache/references.ts";
 import { describeUnseenSources } from "../../../src/core/restart/source-report.ts";
-import { openFakeStack } from "../../support/fake-stack.ts";
-import { manifest } from "../../support/graph-builders.ts";
-import { desiredOf } from "../../support/look-builder.ts";
+import { openFakeStack } from "../../support/agent/fake-stack.ts";
+import { manifest } from "../../support/plan/graph-builders.ts";
+import { desiredOf } from "../../support/plan/look-builder.ts";
 
 const NO_KEYS = { keys: undefined, reason: "" };
 

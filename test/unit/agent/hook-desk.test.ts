@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { type HookDesk, openHookDesk } from "../../../src/agent/reconcile/webhooks.ts";
-import { settle } from "../../support/fake-clock.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { runFakeStack } from "../../support/run-fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../support/agent/run-fake-stack.ts";
+import { settle } from "../../support/time/fake-clock.ts";
 
 const URL = "https://git.example/team/stack";
 

@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { explainOrphan } from "../../../src/core/messages/outcomes.ts";
-import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { argoHook, helmHook, hookJob } from "../../support/hook-manifests.ts";
-import { settings } from "../../support/kube-manifests.ts";
+import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { argoHook, helmHook, hookJob } from "../../support/manifests/hook-manifests.ts";
+import { settings } from "../../support/manifests/kube-manifests.ts";
 
 const KILLED = new Error("killed");
 

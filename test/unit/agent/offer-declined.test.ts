@@ -4,9 +4,9 @@ import { renderStatus } from "../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { statusDocumentSchema } from "../../../src/core/documents/published-schemas.ts";
 import type { DeclinedStatus } from "../../../src/core/documents/status-document.ts";
-import type { FakeStack } from "../../support/fake-stack.ts";
-import { EVERY_MS, openOffering, pass, revert } from "../../support/offer-world.ts";
-import { NOW_MS, stackStatus } from "../../support/status-builder.ts";
+import type { FakeStack } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, openOffering, pass, revert } from "../../support/agent/offer-world.ts";
+import { NOW_MS, stackStatus } from "../../support/documents/status-builder.ts";
 
 /** A stack with a reverted change that a person declined by closing its pull request. */
 async function openDeclined(): Promise<FakeStack> {

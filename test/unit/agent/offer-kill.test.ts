@@ -3,8 +3,7 @@ import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { seedStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { offered } from "../../support/offer-builder.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import {
   EVERY_MS,
   look,
@@ -13,7 +12,8 @@ import {
   pass,
   revert,
   startAnew,
-} from "../../support/offer-world.ts";
+} from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 /** After `after` more requests nothing of this process reaches the forge, nor is a thing remembered. */
 function killAfter(world: FakeStack, after: number): void {

@@ -2,8 +2,7 @@ import { expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import { NO_NOTES } from "../../../src/core/offer/offer.ts";
-import type { FakeStack } from "../../support/fake-stack.ts";
-import { offered } from "../../support/offer-builder.ts";
+import type { FakeStack } from "../../support/agent/fake-stack.ts";
 import {
   EVERY_MS,
   look,
@@ -11,7 +10,8 @@ import {
   pass,
   revert,
   startAnew,
-} from "../../support/offer-world.ts";
+} from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 const RETRY_MS = 30_000;
 

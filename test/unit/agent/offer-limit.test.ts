@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { OFFERS_MAX, type OfferedDrift } from "../../../src/core/offer/offer.ts";
-import type { FakeStack } from "../../support/fake-stack.ts";
-import { offered } from "../../support/offer-builder.ts";
+import type { FakeStack } from "../../support/agent/fake-stack.ts";
 import {
   EVERY_MS,
   look,
@@ -10,7 +9,8 @@ import {
   pass,
   revertAll,
   startAnew,
-} from "../../support/offer-world.ts";
+} from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 /** A ConfigMap of many values. */
 function textOf(name: string, values: readonly string[]): string {

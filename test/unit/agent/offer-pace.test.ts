@@ -5,9 +5,9 @@ import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pu
 import { writeParent } from "../../../src/agent/state/store.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
-import { configMapText, type FakeStack } from "../../support/fake-stack.ts";
-import { found, offered } from "../../support/offer-builder.ts";
-import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/offer-world.ts";
+import { configMapText, type FakeStack } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/agent/offer-world.ts";
+import { found, offered } from "../../support/documents/offer-builder.ts";
 
 describe("the pace of pull requests", () => {
   test("hooks of our own doing: a storm makes one pull request, made anew at most once per reports.every", async () => {

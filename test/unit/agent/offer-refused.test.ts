@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
-import { configMapText } from "../../support/fake-stack.ts";
-import { offered } from "../../support/offer-builder.ts";
-import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/offer-world.ts";
+import { configMapText } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 const RETRY_MS = 30_000;
 

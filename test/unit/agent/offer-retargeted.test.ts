@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { explainPullRequest } from "../../../src/core/messages/adoption.ts";
-import { configMapText, type FakeStack } from "../../support/fake-stack.ts";
-import { offered } from "../../support/offer-builder.ts";
-import { EVERY_MS, look, openOffering, pass } from "../../support/offer-world.ts";
+import { configMapText, type FakeStack } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, look, openOffering, pass } from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 const OPENED = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
 

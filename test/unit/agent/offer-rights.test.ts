@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { offered } from "../../support/offer-builder.ts";
-import { look, openOffering, pass } from "../../support/offer-world.ts";
+import { look, openOffering, pass } from "../../support/agent/offer-world.ts";
+import { offered } from "../../support/documents/offer-builder.ts";
 
 const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

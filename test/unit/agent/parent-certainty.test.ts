@@ -13,8 +13,8 @@ import {
 } from "../../../src/agent/state/store.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { keyFrom } from "../../support/look-builder.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const PARENT = "ConfigMap/agents/lockstep-shop";
 const EARLIER = "ConfigMap/agents/lockstep-store";

@@ -3,7 +3,7 @@ import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 
 /** A stack that was in sync once, after a restart. */
 async function reopen(): Promise<FakeStack> {

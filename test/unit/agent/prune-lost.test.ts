@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import {
   A,
   A_AND_C,
@@ -17,8 +18,7 @@ import {
   silenceBoats,
   WITH_BOAT,
   WITH_SECRET,
-} from "../../support/dropped-kinds.ts";
-import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
+} from "../../support/manifests/dropped-kinds.ts";
 
 const PARENT = "ConfigMap/agents/lockstep-shop";
 

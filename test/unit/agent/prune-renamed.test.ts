@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { deletes } from "../../support/dropped-kinds.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { keyFrom } from "../../support/look-builder.ts";
-import { runFakeStack as run } from "../../support/run-fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack as run } from "../../support/agent/run-fake-stack.ts";
+import { deletes } from "../../support/manifests/dropped-kinds.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
 const SECRET = "Secret/shop/s";

@@ -2,10 +2,17 @@ import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
-import { A, A_AND_C, A_ONLY, C_ONLY, deletes, holds } from "../../support/dropped-kinds.ts";
-import { FakeSource } from "../../support/fake-source.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { type Running, runFakeStack as run } from "../../support/run-fake-stack.ts";
+import { FakeSource } from "../../support/agent/fake-source.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { type Running, runFakeStack as run } from "../../support/agent/run-fake-stack.ts";
+import {
+  A,
+  A_AND_C,
+  A_ONLY,
+  C_ONLY,
+  deletes,
+  holds,
+} from "../../support/manifests/dropped-kinds.ts";
 
 const USER = "ConfigMap/shop/u";
 const USER_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${A}@exists }`);

@@ -5,6 +5,7 @@ import { findSiblings } from "../../../src/agent/siblings/siblings.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { Desired } from "../../../src/core/plan/model/look.ts";
+import { openFakeStack } from "../../support/agent/fake-stack.ts";
 import {
   A,
   A_AND_C,
@@ -21,10 +22,9 @@ import {
   SECRET,
   WITH_BOAT,
   WITH_SECRET,
-} from "../../support/dropped-kinds.ts";
-import { openFakeStack } from "../../support/fake-stack.ts";
-import { yaml } from "../../support/graph-builders.ts";
-import { keyFrom } from "../../support/look-builder.ts";
+} from "../../support/manifests/dropped-kinds.ts";
+import { yaml } from "../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const DEFINITION = yaml(`
 apiVersion: apiextensions.k8s.io/v1

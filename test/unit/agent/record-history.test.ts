@@ -3,7 +3,12 @@ import type { PassStep } from "../../../src/agent/apply/executor.ts";
 import { recordHistory } from "../../../src/agent/reconcile/live-view.ts";
 import type { PassOutcome } from "../../../src/agent/reconcile/pass.ts";
 import type { PassRecord } from "../../../src/core/report/page-document.ts";
-import { blockerStatus, NOW_MS, objectStatus, stackStatus } from "../../support/status-builder.ts";
+import {
+  blockerStatus,
+  NOW_MS,
+  objectStatus,
+  stackStatus,
+} from "../../support/documents/status-builder.ts";
 
 interface Pass {
   readonly steps?: readonly PassStep[];

@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { yaml } from "../../support/graph-builders.ts";
-import { keyFrom } from "../../support/look-builder.ts";
-import { editObject } from "../../support/server-side-apply.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { editObject } from "../../support/agent/server-side-apply.ts";
+import { yaml } from "../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
 const PARENT = "apply ConfigMap/agents/lockstep-shop";

@@ -3,7 +3,7 @@ import { runPass } from "../../../src/agent/reconcile/pass.ts";
 import { refreshTip, takeRevision, warnOfRewrite } from "../../../src/agent/source/tracker.ts";
 import { writeParent } from "../../../src/agent/state/store.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 
 const down = new SourceError("unreachable", "the remote is down");
 const GOOD = { "a.yaml": configMapText("a", "1") };

@@ -9,8 +9,8 @@ import {
 import { type Stack, seedStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { recordEnd } from "../../../src/agent/reconcile/recorder.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
-import { type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { drifts, stored } from "../../support/report-world.ts";
+import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { drifts, stored } from "../../support/agent/report-world.ts";
 
 const EVERY_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;

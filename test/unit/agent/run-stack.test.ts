@@ -2,13 +2,13 @@ import { describe, expect, test } from "vitest";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
-import { settle } from "../../support/fake-clock.ts";
-import { fakeLease } from "../../support/fake-lease.ts";
-import { configMapText, type FakeStack, openFakeStack } from "../../support/fake-stack.ts";
-import { yaml } from "../../support/graph-builders.ts";
-import { keyFrom } from "../../support/look-builder.ts";
-import { runFakeStack as run } from "../../support/run-fake-stack.ts";
-import { editObject } from "../../support/server-side-apply.ts";
+import { fakeLease } from "../../support/agent/fake-lease.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack as run } from "../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../support/agent/server-side-apply.ts";
+import { yaml } from "../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
+import { settle } from "../../support/time/fake-clock.ts";
 
 const A = "ConfigMap/shop/a";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { configMapText, openFakeStack } from "../../support/fake-stack.ts";
-import { keyFrom } from "../../support/look-builder.ts";
-import { runFakeStack as run } from "../../support/run-fake-stack.ts";
-import { editObject } from "../../support/server-side-apply.ts";
+import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack as run } from "../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
 

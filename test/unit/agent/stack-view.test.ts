@@ -9,8 +9,8 @@ import type { JsonObject } from "../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
 import type { Sighting } from "../../../src/core/object/sighting.ts";
 import type { FollowingState, Selection } from "../../../src/ports/cluster-port.ts";
-import { CONFIG_MAPS, configMapRef } from "../../support/config-maps.ts";
-import { keyOf } from "../../support/look-builder.ts";
+import { CONFIG_MAPS, configMapRef } from "../../support/cluster/config-maps.ts";
+import { keyOf } from "../../support/plan/look-builder.ts";
 
 const REF = configMapRef("shop", "a");
 const NAMED: Selection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { syncStack } from "../../../src/agent/operations/sync.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
-import { fakeLease } from "../../support/fake-lease.ts";
-import { configMapText, openFakeStack } from "../../support/fake-stack.ts";
+import { fakeLease } from "../../support/agent/fake-lease.ts";
+import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
 
 /** Syncs a commit that takes 30 s to read. Another agent holds the Lease during the renewal at `takenAtMs`. */
 async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unknown> {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
-import { settle } from "../../support/fake-clock.ts";
+import { settle } from "../../support/time/fake-clock.ts";
 
 /** Whether the wait has ended once everything that can go on has gone on. */
 async function hasEnded(wait: Promise<void>): Promise<boolean> {

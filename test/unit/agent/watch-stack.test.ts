@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
-import { fakeLease } from "../../support/fake-lease.ts";
-import { configMapText, openFakeStack } from "../../support/fake-stack.ts";
-import { runFakeStack as run } from "../../support/run-fake-stack.ts";
+import { fakeLease } from "../../support/agent/fake-lease.ts";
+import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { runFakeStack as run } from "../../support/agent/run-fake-stack.ts";
 
 const taken: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
 

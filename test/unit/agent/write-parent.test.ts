@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import { extendParent, readStackParent, writeParent } from "../../../src/agent/state/store.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import { readParent, type StackParent } from "../../../src/core/inventory/stack-parent.ts";
-import type { FakeCluster } from "../../support/fake-cluster.ts";
-import { openFakeStack } from "../../support/fake-stack.ts";
-import { idFrom, yaml } from "../../support/graph-builders.ts";
-import { keyFrom } from "../../support/look-builder.ts";
-import { graphOf } from "../../support/report-builder.ts";
-import { applyObject, editObject } from "../../support/server-side-apply.ts";
+import type { FakeCluster } from "../../support/agent/fake-cluster.ts";
+import { openFakeStack } from "../../support/agent/fake-stack.ts";
+import { applyObject, editObject } from "../../support/agent/server-side-apply.ts";
+import { graphOf } from "../../support/documents/report-builder.ts";
+import { idFrom, yaml } from "../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../support/plan/look-builder.ts";
 
 const PARENT = "ConfigMap/agents/lockstep-shop";
 const APPLY = `apply ${PARENT}`;

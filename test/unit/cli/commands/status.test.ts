@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Stack } from "../../../../src/agent/reconcile/reconciler.ts";
 import { describeUnseen } from "../../../../src/cli/commands/status.ts";
 import { SourceError } from "../../../../src/core/base/errors.ts";
-import { openFakeStack } from "../../../support/fake-stack.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 test.each([
   { url: "https://git.example/team/stack", asks: [], says: [] },

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import { chooseExitCode } from "../../../../src/cli/output/exit-code.ts";
-import { driftStatus, objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import {
+  driftStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
 
 const web = "Deployment.apps/shop/web";
 const inSync = stackStatus({ objects: [objectStatus(web)] });

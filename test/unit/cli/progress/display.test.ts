@@ -7,7 +7,7 @@ import {
   NOW_MS,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const calm = stackStatus({ objects: [objectStatus(WEB)] });

@@ -7,7 +7,7 @@ import {
   NOW_MS,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const DB = "StatefulSet.apps/shop/db";
 const API = "Deployment.apps/shop/api";

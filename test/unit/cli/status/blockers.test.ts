@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { describeBlocker } from "../../../../src/cli/status/descriptions.ts";
-import { ago, blockerStatus, NOW_MS } from "../../../support/status-builder.ts";
+import { ago, blockerStatus, NOW_MS } from "../../../support/documents/status-builder.ts";
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };
 

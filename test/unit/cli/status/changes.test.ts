@@ -1,6 +1,11 @@
 import { expect, test } from "vitest";
 import { describeChange } from "../../../../src/cli/status/descriptions.ts";
-import { ago, driftStatus, NOW_MS, type WrittenDrift } from "../../../support/status-builder.ts";
+import {
+  ago,
+  driftStatus,
+  NOW_MS,
+  type WrittenDrift,
+} from "../../../support/documents/status-builder.ts";
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };
 

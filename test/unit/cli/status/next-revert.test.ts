@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { listRemarks } from "../../../../src/cli/status/remarks.ts";
 import type { FightStatus } from "../../../../src/core/documents/status-document.ts";
-import { NOW_MS, stackStatus } from "../../../support/status-builder.ts";
+import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const FIGHT: FightStatus = {
   id: "ConfigMap/shop/a",

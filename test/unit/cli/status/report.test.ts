@@ -9,7 +9,7 @@ import {
   NOW_MS,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/elastic/main";
 const KB = "Kibana.kibana.k8s.elastic.co/elastic/main";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderPlan } from "../../../../src/cli/status/plan.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 

@@ -4,7 +4,7 @@ import { fitLine, wrapText } from "../../../../src/cli/terminal/fit.ts";
 import type { Line } from "../../../../src/cli/terminal/line.ts";
 import { paintLine } from "../../../../src/cli/terminal/paint.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { ago, NOW_MS } from "../../../support/status-builder.ts";
+import { ago, NOW_MS } from "../../../support/documents/status-builder.ts";
 
 const rows: readonly (readonly [Line, number, string])[] = [
   [["abcdef"], 6, "abcdef"],

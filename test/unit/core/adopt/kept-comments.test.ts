@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { adopt, type Change } from "../../../support/adopt-text.ts";
+import { adopt, type Change } from "../../../support/adopt/adopt-text.ts";
 
 describe("the only member or item goes, and comments of people stay", () => {
   test.each<readonly [string, Change, string]>([

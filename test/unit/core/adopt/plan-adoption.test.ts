@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { AdoptableDrift } from "../../../../src/core/adopt/adoption.ts";
 import { planAdoption } from "../../../../src/core/adopt/plan.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
-import { adopt, type Change, FILE, HEAD, manifestsOf } from "../../../support/adopt-text.ts";
+import { adopt, type Change, FILE, HEAD, manifestsOf } from "../../../support/adopt/adopt-text.ts";
 
 describe("a scalar", () => {
   test.each<readonly [string, Json, string]>([

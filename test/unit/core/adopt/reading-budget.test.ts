@@ -3,7 +3,7 @@ import { type EditedParts, editParts } from "../../../../src/core/adopt/document
 import { planAdoption } from "../../../../src/core/adopt/plan.ts";
 import { READING_MAX } from "../../../../src/core/adopt/reading-budget.ts";
 import type { Json } from "../../../../src/core/object/json.ts";
-import { FILE, HEAD, manifestsOf } from "../../../support/adopt-text.ts";
+import { FILE, HEAD, manifestsOf } from "../../../support/adopt/adopt-text.ts";
 
 /** Which of the objects, a member of its `m` (all of it without one), and what it is to say. */
 type Asked = readonly [object: number, name: string | undefined, live: Json];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, stackWith } from "../../../support/config-text.ts";
+import { briefConfig, stackWith } from "../../../support/cli/config-text.ts";
 
 describe("F9: an allow rule that cannot be read is a problem with its place", () => {
   const KINDS =

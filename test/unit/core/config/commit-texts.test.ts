@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/config-text.ts";
+import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
 
 function reportsOf(lines: string): unknown {
   const parsed = readConfig(stackWith(lines));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, MINIMAL_CONFIG, stackWith } from "../../../support/config-text.ts";
+import { briefConfig, MINIMAL_CONFIG, stackWith } from "../../../support/cli/config-text.ts";
 
 const LOOPBACK =
   "one of 127.0.0.1, ::1, localhost and a port, such as 127.0.0.1:6443 (0: any free port)";

@@ -4,7 +4,7 @@ import {
   MINIMAL_CONFIG,
   readConfig,
   stackWith,
-} from "../../../support/config-text.ts";
+} from "../../../support/cli/config-text.ts";
 
 test("keys of the embedded cluster", () => {
   const written = "connect: embedded, embedded: { listen: '[::1]:6443', podStart: 250ms }";

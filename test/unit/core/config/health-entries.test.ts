@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/config-text.ts";
+import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
 
 const CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig } from "../../../support/config-text.ts";
+import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
 
 /** `hooks` begins at 2:17. */
 function withHooks(hooks: string, more = ""): string {

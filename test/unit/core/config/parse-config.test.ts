@@ -4,7 +4,7 @@ import {
   MINIMAL_CONFIG,
   readConfig,
   stackWith,
-} from "../../../support/config-text.ts";
+} from "../../../support/cli/config-text.ts";
 
 type Stack = Extract<
   ReturnType<typeof readConfig>,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/config-text.ts";
+import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
 
 const WHOLE =
   "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: token } }";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig } from "../../../support/config-text.ts";
+import { briefConfig } from "../../../support/cli/config-text.ts";
 
 const SHA = "a".repeat(40);
 const reports = {

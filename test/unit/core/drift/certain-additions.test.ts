@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { isCertainlyAdded } from "../../../../src/core/drift/certain-additions.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { findGivenDrift } from "../../../support/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { findGivenDrift } from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 

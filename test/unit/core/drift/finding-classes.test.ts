@@ -6,8 +6,8 @@ import {
   findGivenDrift,
   type GivenDrift,
   ownershipRules,
-} from "../../../support/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+} from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 describe("findDrift, one class after the other", () => {
   const own = { "f:data": { "f:a": {} } };

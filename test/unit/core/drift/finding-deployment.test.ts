@@ -6,8 +6,8 @@ import {
   findGivenDrift,
   movedPaths,
   ownershipRules,
-} from "../../../support/drift-finding.ts";
-import { foreignDeployment } from "../../../support/foreign-deployment.ts";
+} from "../../../support/drift/drift-finding.ts";
+import { foreignDeployment } from "../../../support/ownership/foreign-deployment.ts";
 
 describe("findDrift on a Deployment that others wrote to (from kube-apiserver 1.34)", () => {
   const web = {

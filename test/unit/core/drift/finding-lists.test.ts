@@ -7,8 +7,8 @@ import {
   findGivenDrift,
   movedPaths,
   ownershipRules,
-} from "../../../support/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+} from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 describe("findDrift in keyed lists", () => {
   const all = { ".": {}, "f:name": {}, "f:port": {}, "f:protocol": {}, "f:targetPort": {} };

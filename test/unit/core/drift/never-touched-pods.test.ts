@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { driftLines } from "../../../support/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { driftLines } from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const ID = { group: "", kind: "Pod", namespace: "shop", name: "web" };
 const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";

@@ -1,7 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { driftLines, findGivenDrift, type GivenDrift } from "../../../support/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import {
+  driftLines,
+  findGivenDrift,
+  type GivenDrift,
+} from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 describe("findDrift, faults of ownership", () => {
   const own = { "f:data": { "f:a": {} } };

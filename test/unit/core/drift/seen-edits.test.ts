@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Drift } from "../../../../src/core/drift/drift.ts";
 import { attributeSeen, noteEdits, type SeenEdit } from "../../../../src/core/drift/seen-edits.ts";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LATER = { time: "2026-01-02T00:00:00Z" };
 

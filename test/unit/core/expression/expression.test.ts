@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { describeFields } from "../../../../src/core/expression/description.ts";
 import { evaluateExpression } from "../../../../src/core/expression/evaluation.ts";
 import { parseExpression, parseFieldPath } from "../../../../src/core/expression/parser.ts";
-import { yaml } from "../../../support/graph-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const BODY = yaml(`
 metadata: { generation: 3, annotations: { a.b/c: "yes" } }

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { memberPath } from "../../../../src/core/expression/field-path.ts";
 import { declaredVersion, isScaledToNothing } from "../../../../src/core/graph/declared-version.ts";
-import { yaml } from "../../../support/graph-builders.ts";
-import { parseTable } from "../../../support/parse-table.ts";
-import { liveObject } from "../../../support/rollout-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
+import { liveObject } from "../../../support/rollout/rollout-builders.ts";
+import { parseTable } from "../../../support/runner/parse-table.ts";
 
 function declaredBy(template: string): string {
   const body = { ...liveObject("Deployment.apps/shop/x"), spec: { template: yaml(template) } };

@@ -3,8 +3,8 @@ import { memberPath } from "../../../../src/core/expression/field-path.ts";
 import type { VersionPath } from "../../../../src/core/graph/declared-version.ts";
 import { renderGraph } from "../../../../src/core/graph/diagram.ts";
 import { describeGraph } from "../../../../src/core/graph/document.ts";
-import { graphOf, manifest } from "../../../support/graph-builders.ts";
-import { keyFrom } from "../../../support/look-builder.ts";
+import { graphOf, manifest } from "../../../support/plan/graph-builders.ts";
+import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const GRAPH = graphOf([
   manifest("Namespace/shop"),

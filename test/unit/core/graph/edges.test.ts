@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findLiveEdges } from "../../../../src/core/graph/edges.ts";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
-import { briefEdge, manifest } from "../../../support/graph-builders.ts";
+import { briefEdge, manifest } from "../../../support/plan/graph-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
 const KB = "Kibana.kibana.k8s.elastic.co/kb";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Graph } from "../../../../src/core/graph/model/edge.ts";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
-import { briefEdge, graphOf, manifest, short } from "../../../support/graph-builders.ts";
+import { briefEdge, graphOf, manifest, short } from "../../../support/plan/graph-builders.ts";
 
 /** `db@>=1` → a ConfigMap that comes after others: `web: db, mq@ready`. */
 function chain(lines: string): readonly Manifest[] {

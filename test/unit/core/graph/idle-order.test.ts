@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../src/core/manifest/manifest.ts";
-import { graphOf, manifest } from "../../../support/graph-builders.ts";
+import { graphOf, manifest } from "../../../support/plan/graph-builders.ts";
 
 const DEPENDS_ON = "config.kubernetes.io/depends-on";
 const WAVE = "argocd.argoproj.io/sync-wave";

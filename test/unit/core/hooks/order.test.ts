@@ -8,8 +8,13 @@ import {
 } from "../../../../src/core/manifest/parsing/assembly.ts";
 import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { argoHook, helmHook, hookJob, syncWave } from "../../../support/hook-manifests.ts";
-import { settings } from "../../../support/kube-manifests.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  syncWave,
+} from "../../../support/manifests/hook-manifests.ts";
+import { settings } from "../../../support/manifests/kube-manifests.ts";
 
 const PRE = argoHook("PreSync");
 

@@ -7,7 +7,7 @@ import {
   scopeOf,
   uniteScopes,
 } from "../../../../src/core/inventory/apply-set.ts";
-import { idFrom } from "../../../support/graph-builders.ts";
+import { idFrom } from "../../../support/plan/graph-builders.ts";
 
 function sha256(text: string): string {
   return createHash("sha256").update(text).digest("base64url");

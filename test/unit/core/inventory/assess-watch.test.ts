@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assessWatch } from "../../../../src/core/inventory/agent-liveness.ts";
 import type { Sighting } from "../../../../src/core/object/sighting.ts";
-import { yaml } from "../../../support/graph-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const NOW = "2026-01-01T12:00:00Z";
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { utf8Size } from "../../../../src/core/base/encoding.ts";
 import type { ObjectFights } from "../../../../src/core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../../../src/core/inventory/fight-text.ts";
-import { every, HOUR_MS, playFight } from "../../../support/play-fight.ts";
+import { every, HOUR_MS, playFight } from "../../../support/drift/play-fight.ts";
 
 const ID = "ConfigMap/shop/a";
 const { fights } = playFight(every(15_000, HOUR_MS), HOUR_MS);

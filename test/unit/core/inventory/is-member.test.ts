@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { isMember } from "../../../../src/core/inventory/membership.ts";
-import { manifest, yaml } from "../../../support/graph-builders.ts";
-import { appliedAt, NEW } from "../../../support/look-builder.ts";
-import { applyObject, editObject, withStatus } from "../../../support/server-side-apply.ts";
+import { applyObject, editObject, withStatus } from "../../../support/agent/server-side-apply.ts";
+import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
+import { appliedAt, NEW } from "../../../support/plan/look-builder.ts";
 
 const LABEL = "applyset.kubernetes.io/part-of";
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });

@@ -9,7 +9,7 @@ import {
   type StackParent,
 } from "../../../../src/core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { yaml } from "../../../support/graph-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const id = parentId("shop", "agents");
 const of = { id, stack: "shop", applySetId: "applyset-x-v1", version: "1.2.3" };

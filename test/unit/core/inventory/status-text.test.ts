@@ -10,7 +10,7 @@ import {
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 /** What the API server allows of a ConfigMap in all. https://kubernetes.io/docs/concepts/configuration/configmap/ */
 const CONFIG_MAP_BYTES = 1024 * 1024;

@@ -2,7 +2,14 @@ import { describe, expect, test } from "vitest";
 import { compilePattern } from "../../../../src/core/config/compile-allow-rule.ts";
 import { BOOK_MAX, identityOf, type OfferableDrift } from "../../../../src/core/offer/offer.ts";
 import { answerOffers, dropOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
-import { brief, found, lookAt, lookWith, offered, RULES } from "../../../support/offer-builder.ts";
+import {
+  brief,
+  found,
+  lookAt,
+  lookWith,
+  offered,
+  RULES,
+} from "../../../support/documents/offer-builder.ts";
 
 describe("what is offered", () => {
   test.each<[string, OfferableDrift, readonly string[]]>([

@@ -3,7 +3,7 @@ import { isOfferable } from "../../../../src/core/offer/eligibility.ts";
 import { identityOf, NO_NOTES, type OfferedDrift } from "../../../../src/core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../../../src/core/offer/storage.ts";
 import { answerOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
-import { found, lookAt, offered } from "../../../support/offer-builder.ts";
+import { found, lookAt, offered } from "../../../support/documents/offer-builder.ts";
 
 describe("the text that the parent keeps", () => {
   test("reads back as the same book", () => {

@@ -6,7 +6,7 @@ import { EMPTY_SET, isEmptySet } from "../../../../src/core/ownership/fields/fie
 import { formatFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import type { Move } from "../../../../src/core/ownership/transfer.ts";
-import { entryOf, managed, rawEntry } from "../../../support/managed-object.ts";
+import { entryOf, managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 describe("findRemovedPaths and findCoOwners", () => {
   const item = 'k:{"name":"cfg"}';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
 import { isLetGo, planLetGo } from "../../../../src/core/ownership/release.ts";
-import { settings } from "../../../support/kube-manifests.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { settings } from "../../../support/manifests/kube-manifests.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const TIME = "2030-01-01T00:00:00Z";
 const FIELDS = { "f:data": { "f:a": {} } };

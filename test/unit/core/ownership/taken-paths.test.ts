@@ -3,7 +3,7 @@ import { pathsOf } from "../../../../src/core/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
 import { findTakenPaths } from "../../../../src/core/ownership/taken-paths.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LIVE = managed({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } }, [
   rawEntry("k9s", { "f:data": { "f:a": {}, "f:z": {} } }),

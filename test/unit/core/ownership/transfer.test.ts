@@ -4,7 +4,7 @@ import type { FieldSet } from "../../../../src/core/ownership/fields/field-set.t
 import { formatFieldSet, parseFieldSet } from "../../../../src/core/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import { planTransfer, type TransferPlan } from "../../../../src/core/ownership/transfer.ts";
-import { entryOf, managed, rawEntry } from "../../../support/managed-object.ts";
+import { entryOf, managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 function set(json: Json): FieldSet {
   const parsed = parseFieldSet(json);

@@ -4,8 +4,9 @@ import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../src/core/plan/plan-pass.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
-import { decide } from "../../../support/decide.ts";
-import { manifest, yaml } from "../../../support/graph-builders.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   desiredOf,
@@ -16,9 +17,8 @@ import {
   OLD,
   readingOf,
   rulesOf,
-} from "../../../support/look-builder.ts";
-import { planLines } from "../../../support/plan-lines.ts";
-import { editObject } from "../../../support/server-side-apply.ts";
+} from "../../../support/plan/look-builder.ts";
+import { planLines } from "../../../support/plan/plan-lines.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

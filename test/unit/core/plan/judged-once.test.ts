@@ -3,9 +3,9 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { buildWorld } from "../../../../src/core/plan/context/world.ts";
 import { isSettledByOthers } from "../../../../src/core/plan/desired/live-match.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
-import { manifest } from "../../../support/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf } from "../../../support/look-builder.ts";
-import { partyOf, workload } from "../../../support/rollout-builders.ts";
+import { manifest } from "../../../support/plan/graph-builders.ts";
+import { appliedAt, keyFrom, lookOf } from "../../../support/plan/look-builder.ts";
+import { partyOf, workload } from "../../../support/rollout/rollout-builders.ts";
 
 /** A copy that counts how often a member is looked at. */
 function counting(object: JsonObject, member: string): { object: JsonObject; count: () => number } {

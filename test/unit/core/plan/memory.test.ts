@@ -7,7 +7,7 @@ import {
   type WriteRefusal,
 } from "../../../../src/core/plan/model/look.ts";
 import type { StepResult } from "../../../../src/core/status/summary.ts";
-import { manifest } from "../../../support/graph-builders.ts";
+import { manifest } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -15,8 +15,8 @@ import {
   memoryOf,
   NEW,
   NOW_MS,
-} from "../../../support/look-builder.ts";
-import { objectPlan, planOf, resultsOf, writeStep } from "../../../support/plan-builder.ts";
+} from "../../../support/plan/look-builder.ts";
+import { objectPlan, planOf, resultsOf, writeStep } from "../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID);

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
 import type { IgnoreRule } from "../../../../src/core/released/ignore-rule.ts";
 import { findReleased, type ReleaseGrounds } from "../../../../src/core/released/releases.ts";
-import { idFrom, yaml } from "../../../support/graph-builders.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
 
 const ID = idFrom("Deployment.apps/shop/web");
 const BODY = yaml("spec: {replicas: 2, args: [a]}");

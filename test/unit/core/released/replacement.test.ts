@@ -4,7 +4,7 @@ import { shapeOf } from "../../../../src/core/ownership/fields/merge-shape.ts";
 import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
 import type { ReleasedPath } from "../../../../src/core/released/released-path.ts";
 import { replaceReleased } from "../../../../src/core/released/replacement.ts";
-import { yaml } from "../../../support/graph-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
 
 function pattern(path: string, kind: ReleasedPath["kind"] = "pattern"): ReleasedPath {
   return { kind, path, by: "ignore", holder: "" };

@@ -8,8 +8,12 @@ import type { Json } from "../../../../src/core/object/json.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
-import { driftReport, graphOf } from "../../../support/report-builder.ts";
-import { blockerStatus, driftStatus, objectStatus } from "../../../support/status-builder.ts";
+import { driftReport, graphOf } from "../../../support/documents/report-builder.ts";
+import {
+  blockerStatus,
+  driftStatus,
+  objectStatus,
+} from "../../../support/documents/status-builder.ts";
 
 /** GitHub shows no diff of a larger file. */
 const MARKDOWN_BYTES_MAX = 500_000;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { Ledger } from "../../../support/report-ledger.ts";
+import { Ledger } from "../../../support/documents/report-ledger.ts";
 
 describe("G1: when the ledger gets a commit", () => {
   test("nothing was ever found: no file at all", () => {

@@ -13,14 +13,14 @@ import {
   statusDocumentSchema,
 } from "../../../../src/core/documents/published-schemas.ts";
 import { renderReportJson } from "../../../../src/core/report/json-report.ts";
-import { formatJson } from "../../../support/format-json.ts";
-import { driftReport } from "../../../support/report-builder.ts";
+import { formatJson } from "../../../support/documents/format-json.ts";
+import { driftReport } from "../../../support/documents/report-builder.ts";
 import {
   blockerStatus,
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const FOLDER = "../../../../src/core/report";
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { redactAgain } from "../../../../src/core/documents/redaction.ts";
 import { renderReportJson } from "../../../../src/core/report/json-report.ts";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
-import { driftReport, reportEntry } from "../../../support/report-builder.ts";
-import { ago, blockerStatus, driftStatus } from "../../../support/status-builder.ts";
+import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
+import { ago, blockerStatus, driftStatus } from "../../../support/documents/status-builder.ts";
 
 test("who has an object skipped, and why nobody opens a gate", () => {
   const skipped = { label: "lockstep.dev/skip-reconciliation", at: "2026-03-01T11:00:00Z" };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
-import { driftReport, reportEntry } from "../../../support/report-builder.ts";
-import { ago } from "../../../support/status-builder.ts";
+import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
+import { ago } from "../../../support/documents/status-builder.ts";
 
 test("what still differs stands before what is over, however old it is", () => {
   const entries = [

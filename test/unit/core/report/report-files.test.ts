@@ -3,9 +3,9 @@ import type { ObjectStatus } from "../../../../src/core/documents/status-documen
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
-import { graphOf } from "../../../support/report-builder.ts";
-import { driftAt, EVERY_MS } from "../../../support/report-ledger.ts";
-import { blockerStatus, objectStatus } from "../../../support/status-builder.ts";
+import { graphOf } from "../../../support/documents/report-builder.ts";
+import { driftAt, EVERY_MS } from "../../../support/documents/report-ledger.ts";
+import { blockerStatus, objectStatus } from "../../../support/documents/status-builder.ts";
 
 describe("the files", () => {
   const input = {

@@ -5,7 +5,7 @@ import {
   noteLook,
   type ReportQueue,
 } from "../../../../src/core/report/queue.ts";
-import { driftAt } from "../../../support/report-ledger.ts";
+import { driftAt } from "../../../support/documents/report-ledger.ts";
 
 /** The queue after looks that each found these drifts. */
 function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): ReportQueue {

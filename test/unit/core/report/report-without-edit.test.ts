@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
-import { driftReport, reportEntry } from "../../../support/report-builder.ts";
+import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
 
 test("what no edit can say is listed with the reason while a person may want to answer it", () => {
   const unadoptable = { reason: "kustomize", where: "shop/kustomization.yaml:1" } as const;

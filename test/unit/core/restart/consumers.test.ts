@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { idOf } from "../../../../src/core/object/live-object.ts";
 import { describeConsumers } from "../../../../src/core/restart/consumers.ts";
 import type { RestartRules } from "../../../../src/core/restart/rules.ts";
-import { rulesOf } from "../../../support/look-builder.ts";
+import { rulesOf } from "../../../support/plan/look-builder.ts";
 
 const SOURCE = { group: "", kind: "Secret", namespace: "shop", name: "db" };
 const POD = { containers: [{ name: "web", envFrom: [{ secretRef: { name: "db" } }] }] };

@@ -12,7 +12,7 @@ import {
   type RestartMarks,
   slotOf,
 } from "../../../../src/core/restart/marks.ts";
-import { digest } from "../../../support/look-builder.ts";
+import { digest } from "../../../support/plan/look-builder.ts";
 
 /** Digests that can be read: `k2.<text>`. Only `k1` and `k2` are known. */
 const KEYS: ContentKeys = {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findWaveOwners, planDisown } from "../../../../src/core/restart/disown.ts";
-import { yaml } from "../../../support/graph-builders.ts";
+import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const WAVE =
   "{ apiVersion: apps/v1, kind: Deployment, name: web, uid: u1, blockOwnerDeletion: true, controller: false }";

@@ -8,7 +8,7 @@ import {
   paceRules,
   type RestartPace,
 } from "../../../../src/core/restart/rate-limit.ts";
-import { keyFrom } from "../../../support/look-builder.ts";
+import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const MINUTE_MS = 60_000;
 const RULES = paceRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });

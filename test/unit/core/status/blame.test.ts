@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import type { ReleasedPath } from "../../../../src/core/released/released-path.ts";
 import { describeBlame } from "../../../../src/core/status/blame.ts";
-import { allowing } from "../../../support/drift-finding.ts";
-import { rulesOf } from "../../../support/look-builder.ts";
-import { managed, rawEntry } from "../../../support/managed-object.ts";
+import { allowing } from "../../../support/drift/drift-finding.ts";
+import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { rulesOf } from "../../../support/plan/look-builder.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "c" };
 

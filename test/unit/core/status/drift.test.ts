@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { summarizePass } from "../../../../src/core/status/summary.ts";
-import { OLD } from "../../../support/look-builder.ts";
+import { OLD } from "../../../support/plan/look-builder.ts";
 import {
   driftOf,
   objectPlan,
@@ -9,7 +9,7 @@ import {
   planOf,
   resultsOf,
   writeStep,
-} from "../../../support/plan-builder.ts";
+} from "../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const reverting = objectPlan(ID, {

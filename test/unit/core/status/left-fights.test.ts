@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { IgnoreRule } from "../../../../src/core/released/ignore-rule.ts";
 import { findLeftFights } from "../../../../src/core/status/waits.ts";
-import { decide } from "../../../support/decide.ts";
-import { manifest, yaml } from "../../../support/graph-builders.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { every, MINUTE_MS, playFight } from "../../../support/drift/play-fight.ts";
+import { decide } from "../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -11,9 +13,7 @@ import {
   memoryOf,
   NEW,
   type WrittenLook,
-} from "../../../support/look-builder.ts";
-import { every, MINUTE_MS, playFight } from "../../../support/play-fight.ts";
-import { editObject } from "../../../support/server-side-apply.ts";
+} from "../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

@@ -10,7 +10,7 @@ import {
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const PHASES: readonly Phase[] = [
   "Pending",

@@ -7,7 +7,7 @@ import {
   type StepResult,
   summarizePass,
 } from "../../../../src/core/status/summary.ts";
-import { OLD } from "../../../support/look-builder.ts";
+import { OLD } from "../../../support/plan/look-builder.ts";
 import {
   blockerOf,
   driftOf,
@@ -16,7 +16,7 @@ import {
   planOf,
   resultsOf,
   writeStep,
-} from "../../../support/plan-builder.ts";
+} from "../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const refusal = { code: "invalid", message: "no", retry: "after-change" } as const;

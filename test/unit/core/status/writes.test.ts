@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { summarizePass } from "../../../../src/core/status/summary.ts";
 import { listWrites } from "../../../../src/core/status/writes.ts";
-import { idFrom } from "../../../support/graph-builders.ts";
+import { idFrom } from "../../../support/plan/graph-builders.ts";
 import {
   objectPlan,
   passRecord,
   planOf,
   resultsOf,
   writeStep,
-} from "../../../support/plan-builder.ts";
+} from "../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const OLD_ID = "ConfigMap/shop/old";

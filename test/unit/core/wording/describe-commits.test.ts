@@ -6,7 +6,7 @@ import {
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const REVISION = "c0ffee0000000000000000000000000000000000";
 const TIP = "beef000000000000000000000000000000000000";

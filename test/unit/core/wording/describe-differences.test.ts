@@ -6,7 +6,7 @@ import {
   objectStatus,
   stackStatus,
   type WrittenDrift,
-} from "../../../support/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const DB = "Deployment.apps/shop/db";

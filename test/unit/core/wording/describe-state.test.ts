@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { describeState } from "../../../../src/core/messages/stack-state.ts";
-import { objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const problem = { where: "a.yaml:1:1", what: "is broken", expected: "none" };

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { explainBlocker } from "../../../../src/core/messages/blockers.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
-import { elastic, partyOf } from "../../../support/rollout-builders.ts";
-import { blockerStatus } from "../../../support/status-builder.ts";
+import { blockerStatus } from "../../../support/documents/status-builder.ts";
+import { elastic, partyOf } from "../../../support/rollout/rollout-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { explainCertainty, nameWriter } from "../../../../src/core/messages/drift.ts";
-import { driftStatus, type WrittenDrift } from "../../../support/status-builder.ts";
+import { driftStatus, type WrittenDrift } from "../../../support/documents/status-builder.ts";
 
 const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[] = [
   [{}, "kubectl-edit", /^recorded: .* the last to change the value/],

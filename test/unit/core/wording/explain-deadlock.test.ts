@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { explainDeadlock, type FirmWait } from "../../../../src/core/messages/blockers.ts";
-import { idFrom } from "../../../support/graph-builders.ts";
+import { idFrom } from "../../../support/plan/graph-builders.ts";
 
 function wait(from: string, to: string, more: Partial<FirmWait> = {}): FirmWait {
   return {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { explainEdit } from "../../../../src/core/messages/drift.ts";
-import { driftStatus } from "../../../support/status-builder.ts";
+import { driftStatus } from "../../../support/documents/status-builder.ts";
 
 test.each([
   [{}, "kubectl-edit changed spec.replicas"],

@@ -4,7 +4,7 @@ import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import { StatusError } from "../../../../src/embedded/status-error.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
-import { widgetDefinition } from "../../../support/widget-definition.ts";
+import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };

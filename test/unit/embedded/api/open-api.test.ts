@@ -11,7 +11,7 @@ import { OpenApi } from "../../../../src/embedded/api/open-api.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import type { World } from "../../../../src/embedded/kinds/resource.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
-import { widgetDefinition } from "../../../support/widget-definition.ts";
+import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const world: World = {

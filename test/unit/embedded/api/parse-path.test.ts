@@ -3,7 +3,7 @@ import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
 import type { Target } from "../../../../src/embedded/api/target.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
-import { widgetDefinition } from "../../../support/widget-definition.ts";
+import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 store.put(

@@ -8,7 +8,7 @@ import {
 } from "../../../../src/embedded/api/render-discovery.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
-import { widgetDefinition } from "../../../support/widget-definition.ts";
+import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };

@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/object/json.ts";
 import { PODS } from "../../../../src/embedded/kinds/collections.ts";
-import { briefConditions, openControllerWorld } from "../../../support/controller-world.ts";
-import { workload } from "../../../support/workload-manifests.ts";
+import {
+  briefConditions,
+  openControllerWorld,
+} from "../../../support/embedded/controller-world.ts";
+import { workload } from "../../../support/manifests/workload-manifests.ts";
 
 test.each([
   {

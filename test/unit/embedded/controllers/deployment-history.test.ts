@@ -7,8 +7,8 @@ import {
   briefPods,
   type ControllerWorld,
   openControllerWorld,
-} from "../../../support/controller-world.ts";
-import { withTag, workload } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { withTag, workload } from "../../../support/manifests/workload-manifests.ts";
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 

@@ -5,8 +5,8 @@ import {
   type ControllerWorld,
   namesOf,
   openControllerWorld,
-} from "../../../support/controller-world.ts";
-import { withTag } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { withTag } from "../../../support/manifests/workload-manifests.ts";
 
 function elastic(kind: string, group: string, spec: JsonObject): JsonObject {
   return {

@@ -7,8 +7,8 @@ import {
   type ControllerWorld,
   namesOf,
   openControllerWorld,
-} from "../../../support/controller-world.ts";
-import { template, withTag, workload } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { template, withTag, workload } from "../../../support/manifests/workload-manifests.ts";
 
 const LOG = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
 const ONCE = { apiVersion: "batch/v1", kind: "Job", name: "once" };

@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { EVENTS } from "../../../../src/embedded/kinds/collections.ts";
-import { type ControllerWorld, openControllerWorld } from "../../../support/controller-world.ts";
-import { briefPod, containers, ONE, setImage } from "../../../support/one-pod.ts";
-import { pod } from "../../../support/workload-manifests.ts";
+import {
+  type ControllerWorld,
+  openControllerWorld,
+} from "../../../support/embedded/controller-world.ts";
+import { pod } from "../../../support/manifests/workload-manifests.ts";
+import { briefPod, containers, ONE, setImage } from "../../../support/rollout/one-pod.ts";
 
 test.each([
   {

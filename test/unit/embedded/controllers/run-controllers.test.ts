@@ -17,8 +17,8 @@ import {
   type ControllerWorld,
   namesOf,
   openControllerWorld,
-} from "../../../support/controller-world.ts";
-import { template, withTag, workload } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { template, withTag, workload } from "../../../support/manifests/workload-manifests.ts";
 
 const ONE = { apiVersion: "v1", kind: "ConfigMap", name: "one" };
 

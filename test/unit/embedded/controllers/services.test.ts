@@ -7,8 +7,11 @@ import {
   valueAt,
 } from "../../../../src/core/object/json.ts";
 import { ENDPOINT_SLICES, ENDPOINTS } from "../../../../src/embedded/kinds/collections.ts";
-import { type ControllerWorld, openControllerWorld } from "../../../support/controller-world.ts";
-import { pod, template, workload } from "../../../support/workload-manifests.ts";
+import {
+  type ControllerWorld,
+  openControllerWorld,
+} from "../../../support/embedded/controller-world.ts";
+import { pod, template, workload } from "../../../support/manifests/workload-manifests.ts";
 
 function service(spec: JsonObject): JsonObject {
   return {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { openControllerWorld } from "../../../support/controller-world.ts";
-import { briefPod, containers } from "../../../support/one-pod.ts";
-import { pod } from "../../../support/workload-manifests.ts";
+import { openControllerWorld } from "../../../support/embedded/controller-world.ts";
+import { pod } from "../../../support/manifests/workload-manifests.ts";
+import { briefPod, containers } from "../../../support/rollout/one-pod.ts";
 
 test.each([
   {

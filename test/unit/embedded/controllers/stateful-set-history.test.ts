@@ -10,8 +10,8 @@ import {
   type ControllerWorld,
   namesOf,
   openControllerWorld,
-} from "../../../support/controller-world.ts";
-import { withTag, workload } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { withTag, workload } from "../../../support/manifests/workload-manifests.ts";
 
 const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
 

@@ -8,8 +8,8 @@ import {
   namesOf,
   openControllerWorld,
   type Target,
-} from "../../../support/controller-world.ts";
-import { pod, workload } from "../../../support/workload-manifests.ts";
+} from "../../../support/embedded/controller-world.ts";
+import { pod, workload } from "../../../support/manifests/workload-manifests.ts";
 
 function configMap(
   name: string,

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { VOLUMES } from "../../../../src/embedded/kinds/collections.ts";
-import { openControllerWorld } from "../../../support/controller-world.ts";
-import { pod } from "../../../support/workload-manifests.ts";
+import { openControllerWorld } from "../../../support/embedded/controller-world.ts";
+import { pod } from "../../../support/manifests/workload-manifests.ts";
 
 function claim(spec: JsonObject): JsonObject {
   return {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Json } from "../../../../src/core/object/json.ts";
 import type { StatusError } from "../../../../src/embedded/status-error.ts";
-import { causesOf, playWrites, type Write } from "../../../support/ownership-history.ts";
-import { WIDGET } from "../../../support/tracked-kinds.ts";
+import { causesOf, playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
+import { WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 describe("conflicts", () => {
   test("one", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { findTypeFaults } from "../../../../src/embedded/ownership/find-type-faults.ts";
-import { WIDGET, widget } from "../../../support/tracked-kinds.ts";
+import { WIDGET, widget } from "../../../support/ownership/tracked-kinds.ts";
 
 const { schema } = WIDGET;
 

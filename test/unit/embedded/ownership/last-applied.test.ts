@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../support/ownership-history.ts";
-import { ownersOf, WIDGET, widget } from "../../../support/tracked-kinds.ts";
+import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
+import { ownersOf, WIDGET, widget } from "../../../support/ownership/tracked-kinds.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 

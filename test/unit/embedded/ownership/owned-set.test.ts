@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { ownedSet } from "../../../../src/embedded/ownership/owned-set.ts";
-import { setText, WIDGET } from "../../../support/tracked-kinds.ts";
+import { setText, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 const { schema } = WIDGET;
 

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { trackApply } from "../../../../src/embedded/ownership/track-apply.ts";
 import { StatusError } from "../../../../src/embedded/status-error.ts";
-import { playWrites, type Write } from "../../../support/ownership-history.ts";
-import { ownersOf, WIDGET, widget } from "../../../support/tracked-kinds.ts";
+import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
+import { ownersOf, WIDGET, widget } from "../../../support/ownership/tracked-kinds.ts";
 
 function applied(by: string, spec: Json, options: Partial<Write> = {}): Write {
   return { by, apply: { spec }, ...options };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { playWrites, type Write } from "../../../support/ownership-history.ts";
-import { builtInKind, ownersOf, WIDGET } from "../../../support/tracked-kinds.ts";
+import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
+import { builtInKind, ownersOf, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 

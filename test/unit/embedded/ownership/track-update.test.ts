@@ -6,8 +6,8 @@ import {
   objectAt,
 } from "../../../../src/core/object/json.ts";
 import { trackUpdate } from "../../../../src/embedded/ownership/track-update.ts";
-import { playWrites, type Write } from "../../../support/ownership-history.ts";
-import { builtInKind, ownersOf, WIDGET } from "../../../support/tracked-kinds.ts";
+import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
+import { builtInKind, ownersOf, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 const CONFIG_MAP = builtInKind("v1", "ConfigMap");
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { hasStatus: true });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lockFolder } from "../../../../src/embedded/store/lock-folder.ts";
 import { processBirth } from "../../../../src/embedded/store/process-birth.ts";
-import { filesOf, newFolder, refusalOf } from "../../../support/embedded-store.ts";
+import { filesOf, newFolder, refusalOf } from "../../../support/embedded/embedded-store.ts";
 
 const OWN_BIRTH = processBirth(process.pid) ?? "";
 

@@ -10,7 +10,7 @@ import {
   place,
   put,
   refusalOf,
-} from "../../../support/embedded-store.ts";
+} from "../../../support/embedded/embedded-store.ts";
 
 test("an object gets the next version with each put", () => {
   const store = openTestStore();

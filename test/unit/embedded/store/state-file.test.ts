@@ -27,7 +27,7 @@ import {
   readState,
   refusalOf,
   stateFile,
-} from "../../../support/embedded-store.ts";
+} from "../../../support/embedded/embedded-store.ts";
 
 /** The bytes after three changes, and where each line ends. */
 function threeChanges(): { bytes: Buffer; ends: readonly number[] } {

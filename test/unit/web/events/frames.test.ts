@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { shrinkFrame } from "../../../../src/web/events/frames.ts";
 import { element, type PageNode } from "../../../../src/web/html/node.ts";
-import { pageLines } from "../../../support/page-text.ts";
+import { pageLines } from "../../../support/web/page-text.ts";
 
 function card(id: string, text: string): PageNode {
   return element("li", { id }, text);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { timeElement } from "../../../../src/web/html/elements.ts";
 import { element } from "../../../../src/web/html/node.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
-import { NOW_MS } from "../../../support/status-builder.ts";
+import { NOW_MS } from "../../../support/documents/status-builder.ts";
 
 test.each([
   ["a text", element("p", {}, "a", "b"), "<p>ab</p>"],

@@ -2,9 +2,14 @@ import { expect, test } from "vitest";
 import type { ObjectStatus } from "../../../../src/core/documents/status-document.ts";
 import { renderCard } from "../../../../src/web/views/card.ts";
 import { openScene } from "../../../../src/web/views/stack-context.ts";
-import { pageEdge, pageStack } from "../../../support/page-builder.ts";
-import { pageLines, withClass } from "../../../support/page-text.ts";
-import { ago, blockerStatus, objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import {
+  ago,
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
+import { pageEdge, pageStack } from "../../../support/web/page-builder.ts";
+import { pageLines, withClass } from "../../../support/web/page-text.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const DB = "StatefulSet.apps/shop/db";

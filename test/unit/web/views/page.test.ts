@@ -2,13 +2,18 @@ import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
 import { renderPage, summarizePage } from "../../../../src/web/views/page.ts";
-import { emptyPage, newStacksPage } from "../../../support/empty-pages.ts";
-import { largePage } from "../../../support/large-page.ts";
-import { pageOf, pageStack, passRecord } from "../../../support/page-builder.ts";
-import { driftPage, fightPage, heldPage } from "../../../support/page-documents.ts";
-import { pageLines, withClass } from "../../../support/page-text.ts";
-import { stalledPage } from "../../../support/stalled-page.ts";
-import { ago, driftStatus, objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import {
+  ago,
+  driftStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
+import { emptyPage, newStacksPage } from "../../../support/web/empty-pages.ts";
+import { largePage } from "../../../support/web/large-page.ts";
+import { pageOf, pageStack, passRecord } from "../../../support/web/page-builder.ts";
+import { driftPage, fightPage, heldPage } from "../../../support/web/page-documents.ts";
+import { pageLines, withClass } from "../../../support/web/page-text.ts";
+import { stalledPage } from "../../../support/web/stalled-page.ts";
 
 /** What stands in the parts of that class. */
 function lines(document: PageDocument, part: string): readonly string[] {

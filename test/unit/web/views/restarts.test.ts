@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { renderPage } from "../../../../src/web/views/page.ts";
-import { pageOf, pageStack } from "../../../support/page-builder.ts";
-import { pageLines, withClass } from "../../../support/page-text.ts";
-import { ago, objectStatus, stackStatus } from "../../../support/status-builder.ts";
+import { ago, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
+import { pageLines, withClass } from "../../../support/web/page-text.ts";
 
 /** What stands in the lists of a page of one stack. */
 function lines(written: Partial<StackStatus>): readonly string[] {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Discovery } from "../../../../../src/adapters/kubernetes/discovery/discovery.ts";
-import { sendJson, startScriptedApi } from "../../../../support/scripted-api.ts";
+import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
 
 /** A server without aggregated discovery, one of whose groups is down. */
 const OLD_SERVER: Readonly<Record<string, object>> = {

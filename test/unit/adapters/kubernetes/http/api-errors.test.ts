@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { readRefusal, translate } from "../../../../support/refusal-fixtures.ts";
+import { readRefusal, translate } from "../../../../support/network/refusal-fixtures.ts";
 
 const MODIFIED =
   "the object has been modified; please apply your changes to the latest version and try again";

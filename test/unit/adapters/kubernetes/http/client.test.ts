@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/base/errors.ts";
-import { sendJson, startScriptedApi } from "../../../../support/scripted-api.ts";
+import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
 
 const GET = { method: "GET", path: "/api" } as const;
 const WRITE = { method: "PATCH", path: "/api/v1/namespaces/a", body: {} } as const;

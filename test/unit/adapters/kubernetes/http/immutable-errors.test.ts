@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readRefusal, translate } from "../../../../support/refusal-fixtures.ts";
+import { readRefusal, translate } from "../../../../support/network/refusal-fixtures.ts";
 
 test.each([
   // A field that cannot change.

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import { isJsonObject } from "../../../../../src/core/object/json.ts";
-import { everyRefusal, readRefusal, translate } from "../../../../support/refusal-fixtures.ts";
+import {
+  everyRefusal,
+  readRefusal,
+  translate,
+} from "../../../../support/network/refusal-fixtures.ts";
 
 test.each([
   { refusal: "secret-not-base64", means: "invalid", at: "" },

@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
 import { findKindsOf } from "../../../../../src/adapters/kubernetes/resources/kind-search.ts";
 import type { KindsOf } from "../../../../../src/ports/cluster-port.ts";
-import { type JsonAnswer, sendJson, startScriptedApi } from "../../../../support/scripted-api.ts";
+import {
+  type JsonAnswer,
+  sendJson,
+  startScriptedApi,
+} from "../../../../support/network/scripted-api.ts";
 
 const SOME: JsonAnswer = { body: { items: [{}] } };
 const NONE: JsonAnswer = { body: { items: [] } };

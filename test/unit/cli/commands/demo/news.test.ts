@@ -9,7 +9,7 @@ import {
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../../support/status-builder.ts";
+} from "../../../../support/documents/status-builder.ts";
 
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { openStatusFeed } from "../../../../../src/cli/commands/demo/status-feed.ts";
-import { stackStatus } from "../../../../support/status-builder.ts";
+import { stackStatus } from "../../../../support/documents/status-builder.ts";
 
 test("`until` takes the present status, or the first of the next ones that fits", async () => {
   const feed = openStatusFeed();

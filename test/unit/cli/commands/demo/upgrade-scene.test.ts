@@ -8,7 +8,7 @@ import {
 } from "../../../../../src/cli/commands/demo/upgrade-scene.ts";
 import { paintLine } from "../../../../../src/cli/terminal/paint.ts";
 import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
-import { objectStatus, stackStatus } from "../../../../support/status-builder.ts";
+import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 test("each changed line, with what is new at its end", () => {
   const files = [

@@ -11,7 +11,7 @@ import {
   type Move,
   type Played,
   playFight,
-} from "../../../../support/play-fight.ts";
+} from "../../../../support/drift/play-fight.ts";
 
 /** `0:15` is a quarter of a minute. */
 function clockText(ms: number): string {

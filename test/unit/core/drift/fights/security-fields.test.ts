@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isNeverStopped } from "../../../../../src/core/drift/fights/security-fields.ts";
 import type { Json } from "../../../../../src/core/object/json.ts";
-import { idFrom } from "../../../../support/graph-builders.ts";
+import { idFrom } from "../../../../support/plan/graph-builders.ts";
 
 const POD = "/spec/template/spec";
 

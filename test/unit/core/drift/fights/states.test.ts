@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { FightRules } from "../../../../../src/core/drift/fights/fight.ts";
 import { noteReverts, noteTaken } from "../../../../../src/core/drift/fights/history.ts";
 import { type LeftPlaces, listFights } from "../../../../../src/core/drift/fights/summary.ts";
-import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/play-fight.ts";
+import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/drift/play-fight.ts";
 
 const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };

@@ -3,8 +3,8 @@ import { parseAfter } from "../../../../../src/core/graph/annotations/after.ts";
 import { gateText } from "../../../../../src/core/graph/model/edge.ts";
 import type { ScopeOf } from "../../../../../src/core/manifest/manifest.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import { idFrom } from "../../../../support/graph-builders.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+import { idFrom } from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const CLUSTER_KINDS = ["Namespace", "ClusterRole", "StorageClass"];
 const UNKNOWN_KINDS = ["Widget"];

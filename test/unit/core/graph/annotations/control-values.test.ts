@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { graphOf, manifest } from "../../../../support/graph-builders.ts";
+import { graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
 
 /** What is wrong with an annotation of `ConfigMap/n/a`, and what is expected. */
 function faults(key: string, value: string | boolean | null): readonly string[] {

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Graph } from "../../../../../src/core/graph/model/edge.ts";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import type { Json } from "../../../../../src/core/object/json.ts";
-import { briefEdge, graphOf, manifest } from "../../../../support/graph-builders.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+import { briefEdge, graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const DEPENDS_ON = "config.kubernetes.io/depends-on";
 const WAVE = "argocd.argoproj.io/sync-wave";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Association } from "../../../../../src/core/graph/associations/catalogue.ts";
-import { briefEdge, graphOf, long, manifest } from "../../../../support/graph-builders.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+import { briefEdge, graphOf, long, manifest } from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 describe("O1: each row of the catalogue, two objects, exactly that edge", () => {
   const rows = parseTable(`

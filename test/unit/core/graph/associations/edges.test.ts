@@ -8,8 +8,8 @@ import {
   graphOf,
   manifest,
   short,
-} from "../../../../support/graph-builders.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+} from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 /** What one Kibana in namespace `shop` says, where Git also has the Secret `cert`. */
 function readKibana(spec: string): { readonly edges: string[]; readonly problems: string[] } {

@@ -3,8 +3,8 @@ import { indexObjects } from "../../../../../src/core/graph/model/object-set.ts"
 import { findStructureEdges } from "../../../../../src/core/graph/structure/edges.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
 import type { PodTemplates } from "../../../../../src/core/references/pod-specs.ts";
-import { briefEdge, graphObject } from "../../../../support/graph-builders.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+import { briefEdge, graphObject } from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../../src/core/object/json.ts";
 import { readManagerEntries } from "../../../../../src/core/ownership/fields/manager-entry.ts";
-import { rawEntry } from "../../../../support/managed-object.ts";
+import { rawEntry } from "../../../../support/ownership/managed-object.ts";
 
 const edit = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
 

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { applyObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
@@ -10,9 +11,8 @@ import {
   NEW,
   NOW_MS,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { planLines } from "../../../../support/plan-lines.ts";
-import { applyObject, withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { type StepResult, summarizePass } from "../../../../../src/core/status/summary.ts";
-import { type Answers, type Decided, decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, OLD } from "../../../../support/look-builder.ts";
-import { passRecord, resultsOf } from "../../../../support/plan-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { type Answers, type Decided, decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, memoryOf, OLD } from "../../../../support/plan/look-builder.ts";
+import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 
 const ID = "Service/shop/x";
 const ALLOWED = { "lockstep.dev/recreate": "allowed" };

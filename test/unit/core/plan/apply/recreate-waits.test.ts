@@ -2,8 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look, ObjectMemory, ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
-import { type Decided, decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { type Decided, decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -12,8 +13,7 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-} from "../../../../support/look-builder.ts";
-import { withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";

@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
-import { type Decided, decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { type Decided, decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE = { "lockstep.dev/recreate": "allowed" };

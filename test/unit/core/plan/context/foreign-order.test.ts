@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf } from "../../../../support/plan/look-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const gone = manifest("ConfigMap/shop/gone");

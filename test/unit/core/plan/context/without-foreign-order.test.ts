@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { withoutForeignOrder } from "../../../../../src/core/plan/context/live-edges.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, NEW } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, NEW } from "../../../../support/plan/look-builder.ts";
 
 const AFTER = { metadata: { annotations: { "lockstep.dev/after": "ConfigMap/db@exists" } } };
 const OURS = { manager: "lockstep", renamedFrom: [] };

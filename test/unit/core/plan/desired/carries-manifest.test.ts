@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { carriesManifest } from "../../../../../src/core/plan/desired/live-match.ts";
-import { yaml } from "../../../../support/graph-builders.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const LIVE = `
 kind: Deployment

@@ -5,10 +5,10 @@ import {
   listAt,
   objectAt,
 } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, OLD } from "../../../../support/look-builder.ts";
-import { applyObject, patchOwners } from "../../../../support/server-side-apply.ts";
+import { applyObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, OLD } from "../../../../support/plan/look-builder.ts";
 
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { uidOf } from "../../../../../src/core/object/live-object.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/look-builder.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 
 const ID = "Job.batch/shop/migrate";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { digest, rulesOf } from "../../../../support/look-builder.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { digest, rulesOf } from "../../../../support/plan/look-builder.ts";
 
 const stamp = { rules: rulesOf(), revision: "c0ffee", digest };
 

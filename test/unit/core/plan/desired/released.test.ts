@@ -3,11 +3,11 @@ import { valueAt } from "../../../../../src/core/object/json.ts";
 import { kindKey } from "../../../../../src/core/object/object-id.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
-import { decide } from "../../../../support/decide.ts";
-import { es, kb, running } from "../../../../support/elastic-pair.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, NOW_MS, OLD } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, NOW_MS, OLD } from "../../../../support/plan/look-builder.ts";
+import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 const IGNORE: IgnoreRule = {
   kinds: [],

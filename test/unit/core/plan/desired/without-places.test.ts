@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { FieldPath, PathElement } from "../../../../../src/core/ownership/fields/path.ts";
 import { withoutPlaces } from "../../../../../src/core/plan/desired/request-body.ts";
-import { yaml } from "../../../../support/graph-builders.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const BODY = yaml(`
 kind: Deployment

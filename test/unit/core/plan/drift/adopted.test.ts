@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, OLD, runningAt } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, OLD, runningAt } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}', y: '1'}` });

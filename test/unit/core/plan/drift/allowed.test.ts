@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import type { Json, JsonObject } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { allowing } from "../../../../support/drift-finding.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, OLD, type WrittenLook } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { allowing } from "../../../../support/drift/drift-finding.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, OLD, type WrittenLook } from "../../../../support/plan/look-builder.ts";
 
 const RULES = { allow: [allowing("tuner", ["/data/depth"])] };
 

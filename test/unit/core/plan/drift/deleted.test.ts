@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { type StepResult, summarizePass } from "../../../../../src/core/status/summary.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -10,8 +10,8 @@ import {
   NEW,
   OLD,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { passRecord, resultsOf } from "../../../../support/plan-builder.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";

@@ -1,8 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import {
+  applyObject,
+  editObject,
+  patchOwners,
+} from "../../../../support/agent/server-side-apply.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -11,9 +16,8 @@ import {
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { planLines } from "../../../../support/plan-lines.ts";
-import { applyObject, editObject, patchOwners } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });

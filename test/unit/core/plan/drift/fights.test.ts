@@ -2,8 +2,10 @@ import { describe, expect, test } from "vitest";
 import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/drift/play-fight.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -12,9 +14,7 @@ import {
   NEW,
   OLD,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/play-fight.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, hashOf, lookOf, OLD } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, hashOf, lookOf, OLD } from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const old = appliedAt(a, OLD);

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { Mode } from "../../../../../src/core/base/mode.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -12,8 +13,7 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-} from "../../../../support/look-builder.ts";
-import { editObject, withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };

@@ -2,8 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -11,9 +12,8 @@ import {
   NEW,
   OLD,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { resultsOf } from "../../../../support/plan-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { resultsOf } from "../../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const written = manifest(ID, { rest: "data: {x: '1', y: '1', z: '1'}" });

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { SeenHistory } from "../../../../../src/core/drift/seen-edits.ts";
 import { resourceVersionOf } from "../../../../../src/core/object/live-object.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, memoryOf, NEW } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyOf, lookOf, memoryOf, NEW } from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW), "anna", yaml("data: {x: null}"));

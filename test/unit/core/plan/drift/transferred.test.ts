@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/look-builder.ts";
-import { editObject, patchOwners } from "../../../../support/server-side-apply.ts";
+import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { rest: "data: {x: '1'}" });

@@ -11,10 +11,15 @@ import {
   rising,
   settings,
   told,
-} from "../../../../support/deadlock-looks.ts";
-import { es, kb } from "../../../../support/elastic-pair.ts";
-import { long } from "../../../../support/graph-builders.ts";
-import { appliedAt, OLD, runningAt, type WrittenLook } from "../../../../support/look-builder.ts";
+} from "../../../../support/plan/deadlock-looks.ts";
+import { long } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  OLD,
+  runningAt,
+  type WrittenLook,
+} from "../../../../support/plan/look-builder.ts";
+import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const CIRCLE = [NEW_ONE, ES, KB];
 

@@ -6,8 +6,9 @@ import {
   type ExternalAnswer,
   externalKey,
 } from "../../../../../src/core/rollout/versions/external.ts";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { idFrom, manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { idFrom, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -15,9 +16,8 @@ import {
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { planLines } from "../../../../support/plan-lines.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
 const KEY = externalKey({ ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND });

@@ -3,17 +3,17 @@ import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
-import { decide } from "../../../../support/decide.ts";
-import { es, kb, running } from "../../../../support/elastic-pair.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { planLines } from "../../../../support/plan-lines.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { planLines } from "../../../../support/plan/plan-lines.ts";
+import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 describe("planPass, only a fresh reading opens a gate", () => {
   const written: WrittenLook = {

@@ -4,9 +4,9 @@ import type { Checked } from "../../../../../src/core/config/values/checked.ts";
 import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { compileHealth } from "../../../../../src/core/rollout/health/compile-health.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW } from "../../../../support/look-builder.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
 
 const thing = manifest("Thing.example.com/shop/t", { spec: "{image: {tag: 1.5.0}}" });
 const after = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
 import {
   beside,
   circle,
@@ -13,10 +14,9 @@ import {
   RUNNING_KB,
   settings,
   told,
-} from "../../../../support/deadlock-looks.ts";
-import type { Answers } from "../../../../support/decide.ts";
-import { es, kb } from "../../../../support/elastic-pair.ts";
-import { long, manifest, yaml } from "../../../../support/graph-builders.ts";
+} from "../../../../support/plan/deadlock-looks.ts";
+import type { Answers } from "../../../../support/plan/decide.ts";
+import { long, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
@@ -25,8 +25,8 @@ import {
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { editObject, withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const BEAT = "Beat/shop/b";
 /** Of `BEAT`, above what Git gives Elasticsearch. */

@@ -1,9 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { findAwaited } from "../../../../../src/core/status/waits.ts";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { es, kb } from "../../../../support/elastic-pair.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   keyOf,
   lookOf,
@@ -11,8 +10,9 @@ import {
   readingOf,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { billing } from "../../../../support/sibling-builder.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
+import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const DOWN: WrittenLook = {
   git: [es("8.19.2")],

@@ -2,16 +2,16 @@ import { describe, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import type { FoundDependents } from "../../../../../src/core/plan/model/look.ts";
 import { findHolders } from "../../../../../src/core/status/waits.ts";
-import { decide } from "../../../../support/decide.ts";
-import { es, kb } from "../../../../support/elastic-pair.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   lookOf,
   NOW_MS,
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const DOWN: WrittenLook = {
   git: [es("8.19.2")],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { beat, es, kb, running } from "../../../../support/elastic-pair.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -9,8 +9,8 @@ import {
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { editObject, withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { beat, es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
 
 interface Row {
   readonly title: string;

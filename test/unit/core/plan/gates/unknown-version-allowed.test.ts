@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, runningAt } from "../../../../support/look-builder.ts";
-import { withStatus } from "../../../../support/server-side-apply.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, runningAt } from "../../../../support/plan/look-builder.ts";
 
 const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
 const kb = manifest("Kibana/shop/kb", {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Mode } from "../../../../../src/core/base/mode.ts";
 import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 
 interface Row {
   readonly stack: Mode;

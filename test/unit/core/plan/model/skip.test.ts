@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { findSkip, type SkipRules } from "../../../../../src/core/plan/model/skip.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt } from "../../../../support/look-builder.ts";
-import { managed, rawEntry } from "../../../../support/managed-object.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt } from "../../../../support/plan/look-builder.ts";
 
 const NOW_MS = Date.parse("2026-03-01T12:00:00Z");
 const SKIP = "lockstep.dev/skip-reconciliation";

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
@@ -9,8 +10,7 @@ import {
   NEW,
   OLD,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { editObject, patchOwners } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const elsewhere = manifest("ConfigMap/shop/a", { rest: "data: {x: 'from another commit'}" });

@@ -1,9 +1,15 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD, type WrittenLook } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  lookOf,
+  NEW,
+  OLD,
+  type WrittenLook,
+} from "../../../../support/plan/look-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const REST = "data: {x: '1'}";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { StackRules } from "../../../../../src/core/plan/model/look.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 
 const changed = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });
 const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });

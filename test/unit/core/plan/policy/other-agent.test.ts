@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findOtherAgent } from "../../../../../src/core/plan/policy/other-agent.ts";
-import { marked, settings } from "../../../../support/kube-manifests.ts";
-import { managed, rawEntry } from "../../../../support/managed-object.ts";
+import { marked, settings } from "../../../../support/manifests/kube-manifests.ts";
+import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
 
 const PLAIN = settings("sky", {});
 const FLUX = {

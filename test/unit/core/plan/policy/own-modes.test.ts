@@ -3,10 +3,10 @@ import type { Mode } from "../../../../../src/core/base/mode.ts";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { annotationOf, labelOf } from "../../../../../src/core/object/live-object.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };

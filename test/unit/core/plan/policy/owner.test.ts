@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -9,8 +10,7 @@ import {
   NEW,
   OLD,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { applyObject, editObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, type WrittenLook } from "../../../../support/look-builder.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, type WrittenLook } from "../../../../support/plan/look-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });

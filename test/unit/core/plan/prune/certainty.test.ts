@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -13,8 +13,8 @@ import {
   OLD,
   runningAt,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { billing } from "../../../../support/sibling-builder.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW } from "../../../../support/look-builder.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
 
 test.each([
   { objectsMax: 10, percentMax: 20, removed: 11, total: 55, action: "delete" },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { appliedAt, lookOf, NEW, OLD } from "../../../../support/look-builder.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 
 const template =
   "{replicas: 0, selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}}}";

@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import type { Sibling } from "../../../../../src/core/plan/model/look.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, short } from "../../../../support/graph-builders.ts";
-import { appliedAt, keyOf, lookOf, NEW, readingOf } from "../../../../support/look-builder.ts";
-import { withStatus } from "../../../../support/server-side-apply.ts";
-import { billing } from "../../../../support/sibling-builder.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, short } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyOf, lookOf, NEW, readingOf } from "../../../../support/plan/look-builder.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });

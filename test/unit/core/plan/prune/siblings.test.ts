@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import { type Answers, decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyFrom,
@@ -10,8 +10,8 @@ import {
   NEW,
   NOW_MS,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { billing } from "../../../../support/sibling-builder.ts";
+} from "../../../../support/plan/look-builder.ts";
+import { billing } from "../../../../support/plan/sibling-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
@@ -11,8 +12,7 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-} from "../../../../support/look-builder.ts";
-import { withStatus } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const workloads = ["a", "b", "c"].map((name) =>
   manifest(`Kibana/shop/${name}`, { spec: "version: 9.1.0" }),

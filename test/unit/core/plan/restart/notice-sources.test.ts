@@ -6,8 +6,9 @@ import type { Look, ObjectMemory, StackRules } from "../../../../../src/core/pla
 import type { ContentKeys } from "../../../../../src/core/restart/content-keys.ts";
 import { placeMarks, slotOf } from "../../../../../src/core/restart/marks.ts";
 import type { SourceView } from "../../../../../src/core/restart/source-view.ts";
-import { decide } from "../../../../support/decide.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { applyObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   digest,
@@ -16,8 +17,7 @@ import {
   NEW,
   NOW_MS,
   rulesOf,
-} from "../../../../support/look-builder.ts";
-import { applyObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
   rest: "spec: { template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } } }",

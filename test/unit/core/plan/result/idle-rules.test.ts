@@ -2,7 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { AllowRule } from "../../../../../src/core/ownership/rules/allow-rules.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
-import { manifest, yaml } from "../../../../support/graph-builders.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   lookOf,
@@ -10,8 +11,7 @@ import {
   NOW_MS,
   rulesOf,
   type WrittenLook,
-} from "../../../../support/look-builder.ts";
-import { editObject } from "../../../../support/server-side-apply.ts";
+} from "../../../../support/plan/look-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
   spec: "{replicas: 3, template: {spec: {containers: [{name: web, image: w}]}}}",

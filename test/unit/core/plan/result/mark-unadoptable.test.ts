@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { Drift } from "../../../../../src/core/drift/drift.ts";
 import type { PlannedDrift } from "../../../../../src/core/plan/model/plan.ts";
 import { markUnadoptable } from "../../../../../src/core/plan/result/object-plan.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { driftOf } from "../../../../support/plan-builder.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { driftOf } from "../../../../support/plan/plan-builder.ts";
 
 interface Row {
   readonly what: string;

@@ -5,10 +5,10 @@ import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/res
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
 import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { manifest } from "../../../../support/graph-builders.ts";
-import { keyOf, lookOf, memoryOf, NEW, NOW_MS } from "../../../../support/look-builder.ts";
-import { blockerOf, writeStep } from "../../../../support/plan-builder.ts";
-import { liveObject, readingOf, workload } from "../../../../support/rollout-builders.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { keyOf, lookOf, memoryOf, NEW, NOW_MS } from "../../../../support/plan/look-builder.ts";
+import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
+import { liveObject, readingOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
 const DEPLOYMENT = "Deployment.apps/shop/x";
 const DEADLINE_MS = 600_000;

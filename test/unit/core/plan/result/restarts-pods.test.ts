@@ -10,7 +10,7 @@ import {
 import type { DryRunAnswer } from "../../../../../src/core/plan/model/look.ts";
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
 import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
-import { deployment, settings } from "../../../../support/kube-manifests.ts";
+import { deployment, settings } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");
 const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });

@@ -6,7 +6,7 @@ import {
   passRecord,
   planOf,
   resultsOf,
-} from "../../../../support/plan-builder.ts";
+} from "../../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const SAID = "cannot reach postgres://app:hunter2@db.example/shop";

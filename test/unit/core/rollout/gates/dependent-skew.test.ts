@@ -7,8 +7,8 @@ import {
   partyOf,
   readingOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
-import { BUMPED, ES, KB, party, RED, targetWrite } from "../../../../support/skew-cases.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
+import { BUMPED, ES, KB, party, RED, targetWrite } from "../../../../support/rollout/skew-cases.ts";
 
 describe("(L) lowering needs every live dependent below", () => {
   const lowered = party(ES, { git: "8.19.2", spec: "9.1.0" });

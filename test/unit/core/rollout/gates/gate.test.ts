@@ -12,7 +12,7 @@ import {
   partyOf,
   readingOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const CONFIG = "ConfigMap/n/c";
 const config = partyOf(readingOf(liveObject(CONFIG)));

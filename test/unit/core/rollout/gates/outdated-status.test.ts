@@ -1,6 +1,13 @@
 import { expect, test } from "vitest";
-import { elastic } from "../../../../support/rollout-builders.ts";
-import { BUMPED, dependentWrite, ES, KB, NEW_KB, party } from "../../../../support/skew-cases.ts";
+import { elastic } from "../../../../support/rollout/rollout-builders.ts";
+import {
+  BUMPED,
+  dependentWrite,
+  ES,
+  KB,
+  NEW_KB,
+  party,
+} from "../../../../support/rollout/skew-cases.ts";
 
 /** Taken back by somebody and raised again by us: the status is of before both. */
 const outdated = party(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });

@@ -1,5 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { dependentWrite, ES, KB, party, RED, targetWrite } from "../../../../support/skew-cases.ts";
+import {
+  dependentWrite,
+  ES,
+  KB,
+  party,
+  RED,
+  targetWrite,
+} from "../../../../support/rollout/skew-cases.ts";
 
 const ANEW = { isMadeAnew: true };
 

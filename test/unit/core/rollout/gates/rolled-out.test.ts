@@ -11,7 +11,7 @@ import {
   readingOf,
   shapeOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 

@@ -8,7 +8,7 @@ import {
   liveObject,
   partyOf,
   readingOf,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 import {
   BUMPED,
   dependentWrite,
@@ -17,7 +17,7 @@ import {
   party,
   RED,
   written,
-} from "../../../../support/skew-cases.ts";
+} from "../../../../support/rollout/skew-cases.ts";
 
 describe("O8: unknownVersion allow", () => {
   const choices = { unknownVersion: "allow" } as const;

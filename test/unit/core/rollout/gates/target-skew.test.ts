@@ -7,7 +7,7 @@ import {
   partyOf,
   readingOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 import {
   BUMPED,
   dependentWrite,
@@ -16,7 +16,7 @@ import {
   NEW_KB,
   party,
   RED,
-} from "../../../../support/skew-cases.ts";
+} from "../../../../support/rollout/skew-cases.ts";
 
 describe("(U) a raise needs the target there first", () => {
   test.each<[string, Party, Party, string]>([

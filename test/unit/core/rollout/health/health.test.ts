@@ -4,7 +4,11 @@ import {
   hasNeverWrittenStatus,
 } from "../../../../../src/core/rollout/health/health.ts";
 import type { KindFacts, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { briefVerdict, liveObject, readingOf } from "../../../../support/rollout-builders.ts";
+import {
+  briefVerdict,
+  liveObject,
+  readingOf,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 function healthOf(reading: RolloutReading): string {
   return briefVerdict(assessHealth(reading));

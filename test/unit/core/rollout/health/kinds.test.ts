@@ -1,8 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { Verdict } from "../../../../../src/core/rollout/verdict.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
-import { briefVerdict, liveObject, readingOf } from "../../../../support/rollout-builders.ts";
+import {
+  briefVerdict,
+  liveObject,
+  readingOf,
+} from "../../../../support/rollout/rollout-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 /** What kstatus calls each of our verdicts. */
 const CLASS: Readonly<Record<Verdict["kind"], string>> = {

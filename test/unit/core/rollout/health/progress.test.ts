@@ -1,7 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { elastic, type WrittenPod, workload } from "../../../../support/rollout-builders.ts";
+import {
+  elastic,
+  type WrittenPod,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const OLD: WrittenPod = { version: "8.19.2", revision: "old" };
 const NEW: WrittenPod = { version: "9.1.0" };

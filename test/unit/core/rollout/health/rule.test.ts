@@ -13,7 +13,7 @@ import {
   liveObject,
   readingOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const READY = `status.phase == "Ready"`;
 const FAILED = `status.phase == "Broken"`;

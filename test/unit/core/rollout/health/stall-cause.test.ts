@@ -2,8 +2,12 @@ import { describe, expect, test } from "vitest";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { yaml } from "../../../../support/graph-builders.ts";
-import { briefVerdict, type WrittenPod, workload } from "../../../../support/rollout-builders.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
+import {
+  briefVerdict,
+  type WrittenPod,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const HEALTHY: WrittenPod = { version: "9.1.0" };
 

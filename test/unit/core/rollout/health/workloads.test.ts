@@ -2,7 +2,11 @@ import { describe, expect, test } from "vitest";
 import { objectAt } from "../../../../../src/core/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
-import { briefVerdict, type WrittenPod, workload } from "../../../../support/rollout-builders.ts";
+import {
+  briefVerdict,
+  type WrittenPod,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const NEW: WrittenPod = { version: "9.1.0" };
 const OLD: WrittenPod = { version: "8.19.2", revision: "old" };

@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
-import { briefVerdict, type WrittenPod, workload } from "../../../../support/rollout-builders.ts";
+import {
+  briefVerdict,
+  type WrittenPod,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const NEW: WrittenPod = { version: "9.1.0" };
 const OLD: WrittenPod = { ...NEW, revision: "old" };

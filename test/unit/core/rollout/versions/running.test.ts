@@ -2,14 +2,14 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
 import { readVersions } from "../../../../../src/core/rollout/versions/running.ts";
-import { yaml } from "../../../../support/graph-builders.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   elastic,
   liveObject,
   readingOf,
   shapeOf,
   workload,
-} from "../../../../support/rollout-builders.ts";
+} from "../../../../support/rollout/rollout-builders.ts";
 
 function brief(reading: RolloutReading, trust: "status" | "pods" = "status"): string {
   const seen = readVersions(reading, { paths: new Map(), trust });

@@ -6,7 +6,7 @@ import {
   isSameVersion,
   parseVersion,
 } from "../../../../../src/core/rollout/versions/version.ts";
-import { parseTable } from "../../../../support/parse-table.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 describe("parseVersion", () => {
   test.each(

@@ -1,0 +1,104 @@
+import { createHash } from "node:crypto";
+import { SourceError } from "../../../src/core/base/errors.ts";
+import type { TreeEntry } from "../../../src/core/manifest/files/source-tree.ts";
+import type { Relation, SourcePort } from "../../../src/ports/source-port.ts";
+
+/** A file's content, a symlink's target, or a submodule's commit. */
+export type FakeEntry =
+  | string
+  | Buffer
+  | { readonly symlink: string }
+  | { readonly submodule: string };
+
+/** A repository in memory with one branch. Nobody knows how its commits are related, unless `relation` says so. */
+export class FakeSource implements SourcePort {
+  tip = "";
+  /** What the repository says to everything while it is set. */
+  refusal: SourceError | undefined;
+  /** What it answers about any two commits. */
+  relation: Relation = "unknown";
+  readonly requests: string[] = [];
+  onRequest: (line: string) => void | Promise<void> = () => undefined;
+  readonly #trees = new Map<string, readonly TreeEntry[]>();
+  readonly #blobs = new Map<string, Buffer>();
+  readonly #watchers = new Set<() => void>();
+
+  /** Commits these files, path to text, as the whole tree. @returns the commit's id. */
+  commit(files: Readonly<Record<string, FakeEntry>>): string {
+    const entries = Object.entries(files).map(([path, entry]): TreeEntry => {
+      if (typeof entry === "object" && "submodule" in entry) {
+        return { path, kind: "submodule", oid: entry.submodule };
+      }
+      const isLink = typeof entry === "object" && "symlink" in entry;
+      const bytes = Buffer.from(isLink ? entry.symlink : entry);
+      const oid = idOf(bytes);
+      this.#blobs.set(oid, bytes);
+      return { path, kind: isLink ? "symlink" : "file", oid };
+    });
+    this.tip = idOf(JSON.stringify(files));
+    this.#trees.set(this.tip, entries);
+    for (const callback of this.#watchers) callback();
+    return this.tip;
+  }
+
+  /** Loses a commit, as when another repository takes its place. */
+  forget(commit: string): void {
+    this.#trees.delete(commit);
+  }
+
+  async findTip(): Promise<string> {
+    await this.#ask("tip");
+    return this.tip;
+  }
+
+  async readTree(commit: string): Promise<readonly TreeEntry[]> {
+    await this.#ask(`tree ${commit.slice(0, 7)}`);
+    const tree = this.#trees.get(commit);
+    if (tree === undefined) throw new SourceError("lost-commit", `${commit} is lost`);
+    return tree;
+  }
+
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return await this.readTree(commit);
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    await this.#ask("blob");
+    return this.#blobs.get(blob) ?? Buffer.alloc(0);
+  }
+
+  async readText(blob: string): Promise<string> {
+    await this.#ask("blob");
+    return this.#blobs.get(blob)?.toString() ?? "";
+  }
+
+  async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
+    if (!this.#trees.has(commit)) throw new SourceError("lost-commit", `${commit} is lost`);
+    return Promise.resolve({ message: "change", author: "someone" });
+  }
+
+  async relate(commit: string, other: string): Promise<Relation> {
+    return Promise.resolve(commit === other ? "same" : this.relation);
+  }
+
+  watch(onChange: () => void): () => void {
+    this.#watchers.add(onChange);
+    return () => {
+      this.#watchers.delete(onChange);
+    };
+  }
+
+  async close(): Promise<void> {
+    await Promise.resolve();
+  }
+
+  async #ask(line: string): Promise<void> {
+    this.requests.push(line);
+    await this.onRequest(line);
+    if (this.refusal !== undefined) throw this.refusal;
+  }
+}
+
+function idOf(text: string | Buffer): string {
+  return createHash("sha1").update(text).digest("hex");
+}

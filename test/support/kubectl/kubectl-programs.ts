@@ -1,0 +1,38 @@
+import { execFileSync } from "node:child_process";
+import { readdirSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { onPath, programPath } from "../../real/programs.ts";
+
+/** One kubectl of the machine. */
+export interface KubectlProgram {
+  /** Such as `1.27`. */
+  readonly version: string;
+  readonly path: string;
+}
+
+const SIBLING = /^kubectl\.1\.(?<minor>\d+)$/;
+
+/**
+ * The oldest and the newest kubectl of the machine: `kubectl.1.NN` beside the real file of the `kubectl` on the PATH, else
+ * the pinned one alone.
+ */
+export function findKubectls(): readonly KubectlProgram[] {
+  const pinned = programPath("kubectl");
+  const [found = pinned] = onPath("kubectl");
+  const folder = dirname(realpathSync(found));
+  const minors = readdirSync(folder)
+    .flatMap((name) => SIBLING.exec(name)?.groups?.["minor"] ?? [])
+    .map(Number)
+    .toSorted((a, b) => a - b);
+  const [oldest, newest] = [minors[0], minors.at(-1)];
+  if (oldest === undefined || newest === undefined) return [programAt(pinned)];
+  return [...new Set([oldest, newest])].map((minor) => ({
+    version: `1.${minor}`,
+    path: join(folder, `kubectl.1.${minor}`),
+  }));
+}
+
+function programAt(path: string): KubectlProgram {
+  const said = execFileSync(path, ["version", "--client"], { encoding: "utf8" });
+  return { version: /v(?<version>1\.\d+)\./.exec(said)?.groups?.["version"] ?? "unknown", path };
+}

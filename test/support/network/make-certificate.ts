@@ -1,0 +1,14 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { makeCertificate as selfSigned } from "../../../src/embedded/api/make-certificate.ts";
+
+/** Makes a certificate for localhost and 127.0.0.1 in a folder; both files are PEM. */
+export async function makeCertificate(
+  folder: string,
+): Promise<{ readonly caFile: string; readonly keyFile: string }> {
+  const caFile = join(folder, "ca.pem");
+  const keyFile = join(folder, "key.pem");
+  const { cert, key } = selfSigned(Date.now());
+  await Promise.all([writeFile(caFile, cert), writeFile(keyFile, key, { mode: 0o600 })]);
+  return { caFile, keyFile };
+}

@@ -1,0 +1,134 @@
+import { createHash, randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
+import { createExternal } from "../../../src/adapters/external/create-external.ts";
+import { openOffers } from "../../../src/adapters/forge/connection.ts";
+import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";
+import { chooseCommitter } from "../../../src/adapters/git/signing/commit-signer.ts";
+import { openSource } from "../../../src/adapters/git/source.ts";
+import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
+import { openRenderers } from "../../../src/adapters/render/renderers.ts";
+import { openStack, type Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { makeSetup } from "../../../src/agent/runtime/setup.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
+import type { LeasePort } from "../../../src/ports/lease-port.ts";
+import type { LogPort } from "../../../src/ports/log-port.ts";
+import { pathWith } from "../../real/programs.ts";
+
+/** How the stack reaches the repository that the test commits to. */
+export interface WrittenSource {
+  readonly url: string;
+  readonly allowHosts?: readonly string[];
+  readonly caFile?: string;
+  readonly tokenFile?: string;
+  readonly username?: string;
+}
+
+/** Where a stack lives and with what it is joined; all of it is the caller's to make and to close. */
+export interface StackConnection {
+  readonly name: string;
+  /** What the reports call the cluster; by default `test`. */
+  readonly clusterName?: string | undefined;
+  readonly namespace: string;
+  readonly agentNamespace: string;
+  readonly source: WrittenSource;
+  readonly clock: ClockPort;
+  readonly kubeconfig: string;
+  /** The agent's working folder. */
+  readonly folder: string;
+  /** Lines of the stack's config, each indented by nothing: `mode: observe`. */
+  readonly config: readonly string[];
+  /** Earlier names of the field manager. */
+  readonly renamedFrom?: readonly string[];
+  /** Other stacks of the same config, by name, each with its repository. */
+  readonly siblings: ReadonlyMap<string, WrittenSource>;
+  /** The stacks of the agent that are open. */
+  readonly family: Map<string, Stack>;
+  readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
+  readonly log: LogPort;
+}
+
+/** Joins the real agent code to a real server and a real repository, as `main.ts` does; knows no test runner. */
+export function connectStack(to: StackConnection): {
+  readonly stack: Stack;
+  readonly lease: LeasePort;
+} {
+  const text = [
+    `cluster: { name: ${to.clusterName ?? "test"}, connect: kubeconfig }`,
+    `agent: { namespace: ${to.agentNamespace}, renamedFrom: ${JSON.stringify(to.renamedFrom ?? [])} }`,
+    "stacks:",
+    `  - name: ${to.name}`,
+    `    source: ${JSON.stringify(to.source)}`,
+    `    namespace: ${to.namespace}`,
+    ...to.config.map((line) => `    ${line}`),
+    ...[...to.siblings].map(
+      ([name, source]) =>
+        `  - { name: ${name}, namespace: ${to.namespace}, source: ${JSON.stringify(source)} }`,
+    ),
+    "",
+  ].join("\n");
+  const parsed = parseConfig(text, "test.config.yaml");
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  const { config } = parsed.value;
+  const [stackConfig] = config.stacks;
+  if (stackConfig === undefined) throw new Error("a config without a stack");
+  const { name: manager, concurrency, namespace } = config.agent;
+  const { cluster, lease, findServer } = connectKubernetes({
+    credentials: { kind: "kubeconfig", files: [to.kubeconfig], context: undefined },
+    manager,
+    namespace,
+    holder: `test-${randomBytes(4).toString("hex")}`,
+    userAgent: "lockstep/test",
+    concurrency,
+    log: to.log,
+    clock: to.clock,
+  });
+  const surroundings = {
+    workDir: to.folder,
+    configFolder: to.folder,
+    token: undefined,
+    httpsProxy: undefined,
+    noProxy: undefined,
+    searchPath: pathWith("kubectl"),
+    clock: to.clock,
+  };
+  const commits = chooseCommitter(config, stackConfig, to.folder);
+  const { branch } = stackConfig.reports;
+  const stack = openStack(
+    makeSetup(config, stackConfig, {
+      ports: {
+        cluster: to.wrapCluster(cluster),
+        source: openSource(stackConfig.source, surroundings),
+        ledger: openLedger(stackConfig.source, { branch, ...commits }, surroundings),
+        external: createExternal({ findServer }),
+        offers: openOffers(stackConfig, commits, { ...surroundings, forgeToken: undefined }),
+        clock: to.clock,
+        log: to.log,
+        metrics: {
+          passEnded: () => undefined,
+          written: () => undefined,
+          driftFound: () => undefined,
+          phases: () => undefined,
+          contested: () => undefined,
+        },
+        contentKeys,
+        digest: (value) => createHash("sha256").update(value).digest("hex"),
+      },
+      version: "0.0.0-test",
+      sha256: (value) => createHash("sha256").update(value).digest("base64url"),
+      family: to.family,
+      openRenderers: (each) =>
+        openRenderers(each, surroundings, {
+          // A getter, so that only tests that render need the programs.
+          get PATH() {
+            return pathWith("helm", "kustomize", "sops");
+          },
+        }),
+      openSibling: ({ name, source }) =>
+        openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
+    }),
+  );
+  return { stack, lease };
+}

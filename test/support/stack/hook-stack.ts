@@ -1,0 +1,85 @@
+import { assert, type TestContext } from "vitest";
+import { stringify } from "yaml";
+import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { auditMark } from "../cluster/audit-log.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { targetIn } from "../manifests/kube-manifests.ts";
+import { writesSince } from "./follow-stack.ts";
+import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
+
+/** A stack on the real control plane whose writes are read from the audit log. */
+export class HookStack {
+  agent: TestStack;
+  #mark: number;
+  readonly #options: TestStackOptions;
+
+  static async open(context: TestContext, more: TestStackOptions = {}): Promise<HookStack> {
+    const options = { whenDone: context.onTestFinished, ...more };
+    return new HookStack(await openTestStack(options), await auditMark(), options);
+  }
+
+  constructor(agent: TestStack, mark: number, options: TestStackOptions) {
+    this.agent = agent;
+    this.#mark = mark;
+    this.#options = options;
+  }
+
+  async commit(...objects: readonly JsonObject[]): Promise<void> {
+    await this.agent.commit({
+      "all.yaml": objects.map((each) => stringify(each, { version: "1.1" })).join("---\n"),
+    });
+  }
+
+  /** Continues in a new agent that has none of the old one's memory. */
+  async restart(): Promise<void> {
+    this.agent = await openTestStack({ ...this.#options, like: this.agent });
+  }
+
+  /** Syncs until nothing moves, checks the verdict, and returns the writes since the last call. */
+  async sync({ inSync } = { inSync: true }): Promise<readonly string[]> {
+    const status = await this.agent.sync();
+    assert.equal(status.inSync, inSync, JSON.stringify(status));
+    return this.writes();
+  }
+
+  /** `+jobs/a` is a create, `~` an update, `-` a delete. */
+  async writes(): Promise<readonly string[]> {
+    const entries = await writesSince(this.agent, this.#mark);
+    this.#mark = await auditMark();
+    const lines = entries
+      .filter(({ code }) => code < 300)
+      .map(({ verb, code, resource, name }) => {
+        const sign = code === 201 ? "+" : "~";
+        return `${verb === "delete" ? "-" : sign}${resource}/${name}`;
+      });
+    // A transfer of field ownership and the apply after it are one update.
+    return lines.filter((line, index) => !line.startsWith("~") || line !== lines[index - 1]);
+  }
+
+  async find(object: JsonObject): Promise<JsonObject | undefined> {
+    return admin().find(targetIn(this.agent.namespace, object));
+  }
+
+  async create(object: JsonObject): Promise<void> {
+    const metadata = { ...objectAt(object, "metadata"), namespace: this.agent.namespace };
+    await admin().create({ ...object, metadata });
+  }
+
+  async patch(object: JsonObject, merge: JsonObject): Promise<void> {
+    await admin().patch(targetIn(this.agent.namespace, object), { merge });
+  }
+
+  async delete(object: JsonObject): Promise<void> {
+    await admin().delete(targetIn(this.agent.namespace, object), {
+      propagationPolicy: "Background",
+    });
+  }
+
+  async patchState(merge: JsonObject): Promise<void> {
+    const { agentNamespace: namespace, name } = this.agent;
+    await admin().patch(
+      { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` },
+      { merge },
+    );
+  }
+}

@@ -1,0 +1,153 @@
+import { execFile } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { onTestFinished } from "vitest";
+import { parseAllDocuments, stringify } from "yaml";
+import { openRenderers } from "../../../src/adapters/render/renderers.ts";
+import { selectSource } from "../../../src/agent/render/files.ts";
+import { renderFiles } from "../../../src/agent/render/outputs.ts";
+import { openSourceCache } from "../../../src/agent/render/source-cache.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { canonicalText, isJsonObject, type JsonObject } from "../../../src/core/object/json.ts";
+import type { Capabilities, RenderedFile } from "../../../src/core/render/rendered-file.ts";
+import type { Renderer } from "../../../src/ports/renderer.ts";
+import { pathWith, programPath } from "../../real/programs.ts";
+import { type FakeEntry, FakeSource } from "../agent/fake-source.ts";
+import { SYSTEM_CLOCK } from "../time/system-ports.ts";
+
+export type Files = Readonly<Record<string, FakeEntry>>;
+
+interface Options {
+  /** Keys of the stack, and of its `source`. The stack is `shop`, in namespace `store`, at path `app`. */
+  readonly config?: object;
+  readonly source?: object;
+  readonly variables?: Readonly<Record<string, string>>;
+  readonly workDir?: string;
+  readonly timeoutMs?: number;
+}
+
+interface Rendered {
+  readonly files: readonly RenderedFile[];
+  readonly objects: readonly JsonObject[];
+  /** Each as `where: what`. */
+  readonly errors: readonly string[];
+}
+
+export interface RenderStack {
+  readonly renderers: readonly Renderer[];
+  readonly workDir: string;
+  /** Commits the files as the whole tree and renders them. No earlier failure is still backing off. */
+  readonly render: (files: Files, capabilities?: Capabilities) => Promise<Rendered>;
+}
+
+/** The real renderers on a repository in memory. */
+export async function openRenderStack(options: Options = {}): Promise<RenderStack> {
+  const written = {
+    name: "shop",
+    namespace: "store",
+    source: { url: "repository", path: "app", ...options.source },
+    ...options.config,
+  };
+  const parsed = parseConfig(
+    JSON.stringify({ cluster: { name: "test", connect: "kubeconfig" }, stacks: [written] }),
+    "test.yaml",
+  );
+  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+  if (stack === undefined) throw new Error(JSON.stringify(parsed));
+  const workDir = options.workDir ?? (await folderWith({}));
+  const searchPath = options.variables?.["PATH"] ?? pathWith("helm", "kustomize", "sops");
+  const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
+  const surroundings = {
+    ...network,
+    workDir,
+    configFolder: workDir,
+    searchPath,
+    clock: SYSTEM_CLOCK,
+  };
+  const variables = { PATH: searchPath, HOME: workDir, ...options.variables };
+  const renderers = openRenderers(stack, surroundings, variables, options.timeoutMs);
+  let nowMs = 0;
+  const shared = {
+    source: new FakeSource(),
+    cache: openSourceCache(),
+    renderers,
+    markers: renderers.flatMap(({ markers }) => markers),
+    path: stack.source.path,
+    reportsPath: stack.reports.path,
+    helm: stack.helm,
+    defaultNamespace: stack.namespace,
+    now: () => nowMs,
+  };
+  async function render(tree: Files, capabilities?: Capabilities): Promise<Rendered> {
+    nowMs += 3_600_000;
+    const commit = shared.source.commit(tree);
+    const { plain, builds } = await selectSource(commit, shared);
+    const { files, problems } = await renderFiles(commit, [...plain, ...builds], {
+      ...shared,
+      capabilities: async () => capabilities,
+    });
+    const errors = problems.map(({ where, what }) => `${where}: ${what}`);
+    return { files, errors, objects: objectsOf(...files.map(({ text }) => text)) };
+  }
+  return { renderers, workDir, render };
+}
+
+export async function renderOnce(files: Files, options?: Options): Promise<Rendered> {
+  return (await openRenderStack(options)).render(files);
+}
+
+/** Sorted by content. */
+export function objectsOf(...texts: readonly string[]): readonly JsonObject[] {
+  return texts
+    .flatMap((text) => parseAllDocuments(text).map((document): unknown => document.toJS()))
+    .filter(isJsonObject)
+    .toSorted((a, b) => canonicalText(a).localeCompare(canonicalText(b)));
+}
+
+/** A folder that is removed after the test. Its files are executable, so they can be scripts. */
+export async function folderWith(files: Files): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "render-test-"));
+  onTestFinished(async () => rm(folder, { recursive: true, force: true }));
+  for (const [name, content] of Object.entries(files)) {
+    const path = join(folder, name);
+    await mkdir(dirname(path), { recursive: true });
+    if (typeof content === "string" || Buffer.isBuffer(content)) {
+      await writeFile(path, content, { mode: 0o700 });
+    } else if ("symlink" in content) await symlink(content.symlink, path);
+  }
+  return folder;
+}
+
+/** Runs a real program. Arguments are separated by spaces. */
+export async function runTool(
+  name: Parameters<typeof programPath>[0],
+  args: string,
+  cwd: string,
+): Promise<string> {
+  const env = { HOME: cwd, PATH: pathWith("helm") };
+  return (await promisify(execFile)(programPath(name), args.split(" "), { cwd, env })).stdout;
+}
+
+export function configMap(name: string, value = "x"): string {
+  return `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\ndata:\n  value: ${value}\n`;
+}
+
+/** A chart with one ConfigMap, `<release>-<name>`, that holds the value `greeting`. */
+export function chart(folder: string, name: string, fields: object = {}): Files {
+  return {
+    [`${folder}/Chart.yaml`]: stringify({ apiVersion: "v2", name, version: "1.0.0", ...fields }),
+    [`${folder}/values.yaml`]: "greeting: hello\n",
+    [`${folder}/templates/map.yaml`]: configMap(
+      "{{ .Release.Name }}-{{ .Chart.Name }}",
+      "{{ .Values.greeting | quote }}",
+    ),
+  };
+}
+
+export async function packageChart(name: string): Promise<Buffer> {
+  const folder = await folderWith(chart(name, name));
+  await runTool("helm", `package ${name}`, folder);
+  return readFile(join(folder, `${name}-1.0.0.tgz`));
+}
