@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { TestStack, WhenDone } from "../stack/test-stack.ts";
 
-const PROGRAM = join(import.meta.dirname, "../../dist/main.js");
+const PROGRAM = join(import.meta.dirname, "../../../dist/main.js");
 
 /** `lockstep run` as a process of its own, on the objects and the repository of a test stack. */
 export interface KillableAgent {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 /** The built program. */
-export const MAIN = join(import.meta.dirname, "../../dist/main.js");
+export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
 const TIMEOUT_MS = 50_000;
 
 export interface LockstepOptions {
