@@ -18,7 +18,7 @@ export const PAGE_SCRIPTS = [
   "web/page/keep-ages.js",
   "web/page/patch-element.js",
   "web/page/show-edges.js",
-  "core/wording/duration-text.js",
+  "core/base/text.js",
 ] as const;
 
 /** Reads what the page is made of, by the path under which it is served. Nothing else is ever served. */
