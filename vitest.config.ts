@@ -24,7 +24,7 @@ const CONTROL_PLANE = ["test/real/global-setup.ts"];
 const STANDALONE_CLI = "test/cli/{arguments,confirm-prune,demo,embedded-trouble,validate}.test.ts";
 
 /** Its sync of 1,000 field managers comes close to its time limit even on an idle machine. */
-const RUNS_ALONE = "test/acceptance/transfer-limits.test.ts";
+const RUNS_ALONE = "test/acceptance/ownership/transfer-limits.test.ts";
 
 /** `npm test`: these need only Node and Git. */
 const BASIC = [

@@ -1,8 +1,8 @@
 import { type Json } from "../../src/core/object/json.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { configMap, container, deployment, withContainer } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { configMap, container, deployment, withContainer } from "./objects/objects.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/$ns/deployments";

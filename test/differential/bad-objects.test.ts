@@ -1,6 +1,7 @@
 import { objectAt } from "../../src/core/object/json.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
 import {
   configMap,
   container,
@@ -9,8 +10,7 @@ import {
   secret,
   service,
   withContainer,
-} from "./objects.ts";
-import { scenario } from "./scenario.ts";
+} from "./objects/objects.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 

@@ -1,9 +1,9 @@
 import { textAt } from "../../src/core/object/json.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { configMap, container, pod } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { configMap, container, pod } from "./objects/objects.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 

@@ -1,8 +1,8 @@
-import { compareScenarios } from "./compare-servers.ts";
-import { container, only, widget, widgetCrd } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets } from "./serve-widgets.ts";
-import { objectOf, RICH_SPEC, TEXT } from "./widget-schema.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets } from "./harness/serve-widgets.ts";
+import { container, only, widget, widgetCrd } from "./objects/objects.ts";
+import { objectOf, RICH_SPEC, TEXT } from "./objects/widget-schema.ts";
 
 compareScenarios("fields of custom resources", [
   scenario("unknown fields are pruned", async (to) => {

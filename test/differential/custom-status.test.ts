@@ -1,11 +1,11 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { widget, widgetCrd } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets, WIDGETS } from "./serve-widgets.ts";
-import { objectOf, TEXT } from "./widget-schema.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
+import { widget, widgetCrd } from "./objects/objects.ts";
+import { objectOf, TEXT } from "./objects/widget-schema.ts";
 
 const CONDITIONS = {
   type: "array",

@@ -1,9 +1,9 @@
 import { objectAt } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { widget, widgetCrd } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets, WIDGETS } from "./serve-widgets.ts";
-import { objectOf, RICH_SPEC, TEXT } from "./widget-schema.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
+import { widget, widgetCrd } from "./objects/objects.ts";
+import { objectOf, RICH_SPEC, TEXT } from "./objects/widget-schema.ts";
 
 compareScenarios("custom resources", [
   scenario("a CRD gets its names and defaults", async (to) => {

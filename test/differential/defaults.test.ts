@@ -1,6 +1,14 @@
-import { compareScenarios } from "./compare-servers.ts";
-import { minimal } from "./minimal.ts";
-import { clusterWide, configMap, container, made, secret, service, template } from "./objects.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { minimal } from "./objects/minimal.ts";
+import {
+  clusterWide,
+  configMap,
+  container,
+  made,
+  secret,
+  service,
+  template,
+} from "./objects/objects.ts";
 
 compareScenarios("defaults", [
   minimal("a ConfigMap", configMap({ a: "1" })),

@@ -1,11 +1,11 @@
 import { type JsonObject, listAt, objectAt } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { widget, widgetCrd } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets, WIDGETS } from "./serve-widgets.ts";
-import { objectOf, TEXT } from "./widget-schema.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
+import { widget, widgetCrd } from "./objects/objects.ts";
+import { objectOf, TEXT } from "./objects/widget-schema.ts";
 
 const CRD = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
 const SIMPLE = widgetCrd(objectOf({ a: TEXT }));

@@ -6,10 +6,10 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { scenario } from "./scenario.ts";
-import { typeFacts } from "./type-facts.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { typeFacts } from "./objects/type-facts.ts";
 
 /** Groups that both servers have, in the versions of both. */
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];

@@ -1,11 +1,18 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { configMap, container, deployment, widget, widgetCrd, withContainer } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets, WIDGETS } from "./serve-widgets.ts";
-import { RICH_SPEC } from "./widget-schema.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
+import {
+  configMap,
+  container,
+  deployment,
+  widget,
+  widgetCrd,
+  withContainer,
+} from "./objects/objects.ts";
+import { RICH_SPEC } from "./objects/widget-schema.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const ODD = configMap({ a: "1" }, { odd: 1, labels: { a: "1" } });

@@ -1,7 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { describeBoth, playOnBoth } from "./compare-servers.ts";
+import { describeBoth, playOnBoth } from "./harness/compare-servers.ts";
+import { type Scenario, scenario } from "./harness/scenario.ts";
+import { serveWidgets } from "./harness/serve-widgets.ts";
 import {
   configMap,
   container,
@@ -11,10 +13,8 @@ import {
   service,
   widget,
   widgetCrd,
-} from "./objects.ts";
-import { type Scenario, scenario } from "./scenario.ts";
-import { serveWidgets } from "./serve-widgets.ts";
-import { objectOf, TEXT } from "./widget-schema.ts";
+} from "./objects/objects.ts";
+import { objectOf, TEXT } from "./objects/widget-schema.ts";
 
 const PAGE = join(import.meta.dirname, "../../docs/development/embedded-cluster.md");
 const EVENT = {

@@ -1,9 +1,9 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { made } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { made } from "./objects/objects.ts";
 
 const EVENTS = "/api/v1/namespaces/$ns/events";
 

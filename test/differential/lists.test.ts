@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { container, deployment, only, pod, service } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { container, deployment, only, pod, service } from "./objects/objects.ts";
 
 const HTTP = { name: "http", port: 80 };
 const HTTPS = { name: "https", port: 443 };

@@ -1,8 +1,8 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { clusterWide, configMap, container, made, only, pod } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { clusterWide, configMap, container, made, only, pod } from "./objects/objects.ts";
 
 const NODE = clusterWide("v1", "Node", {});
 const SPACE = clusterWide("v1", "Namespace", {});

@@ -1,8 +1,8 @@
 import { objectAt } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { minimal } from "./minimal.ts";
-import { container, deployment, job, made, pod, workload } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { scenario } from "./harness/scenario.ts";
+import { minimal } from "./objects/minimal.ts";
+import { container, deployment, job, made, pod, workload } from "./objects/objects.ts";
 
 const HTTP_GET = { httpGet: { port: 80 } };
 

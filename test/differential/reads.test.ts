@@ -1,9 +1,9 @@
 import { textAt } from "../../src/core/object/json.ts";
-import type { Actor } from "./actor.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { configMap, container, deployment, pod, secret } from "./objects.ts";
-import { scenario } from "./scenario.ts";
+import type { Actor } from "./harness/actor.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";

@@ -1,6 +1,7 @@
 import type { JsonObject } from "../../src/core/object/json.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
 import {
   clusterWide,
   container,
@@ -11,8 +12,7 @@ import {
   secret,
   service,
   workload,
-} from "./objects.ts";
-import { scenario } from "./scenario.ts";
+} from "./objects/objects.ts";
 
 const TWICE = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
 

@@ -1,10 +1,10 @@
 import { resourceVersionOf } from "../../src/core/object/live-object.ts";
-import { compareScenarios } from "./compare-servers.ts";
-import { inTurn } from "./in-turn.ts";
-import { configMap, widget, widgetCrd } from "./objects.ts";
-import { scenario } from "./scenario.ts";
-import { serveWidgets, WIDGETS } from "./serve-widgets.ts";
-import { objectOf } from "./widget-schema.ts";
+import { compareScenarios } from "./harness/compare-servers.ts";
+import { inTurn } from "./harness/in-turn.ts";
+import { scenario } from "./harness/scenario.ts";
+import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
+import { configMap, widget, widgetCrd } from "./objects/objects.ts";
+import { objectOf } from "./objects/widget-schema.ts";
 
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const X = configMap({});

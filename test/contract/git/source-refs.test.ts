@@ -1,0 +1,114 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
+import { type GitWorld, makeFolderWorld, makeServedWorld } from "../../support/git/git-world.ts";
+import { refusalOf, textAt } from "../../support/git/source-texts.ts";
+
+async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
+  const commit = await commitFiles(folder, { files: { version: tag } });
+  await git(folder, ["tag", "--force", ...options, tag]);
+  return commit;
+}
+
+describe.each([
+  { place: "a folder", make: makeFolderWorld },
+  { place: "https", make: makeServedWorld },
+])("tags and commits in $place", ({ make }) => {
+  let world: GitWorld;
+  beforeAll(async () => {
+    world = await make();
+  });
+  afterAll(async () => world.close());
+
+  test("a tag resolves to its commit: lightweight, moved, annotated, nested and packed", async () => {
+    const { folder, url } = await world.makeRepository();
+    const first = await release(folder, "env/prod");
+    await release(folder, "env/prod-eu");
+    await git(folder, ["branch", "env/prod"]);
+    const source = world.openSource(url, { config: { tag: "env/prod" } });
+    expect(await source.findTip()).toBe(first);
+    const second = await release(folder, "inner", "-mrelease");
+    await git(folder, ["tag", "--force", "-mnested", "env/prod", "inner"]);
+    await git(folder, ["pack-refs", "--all"]);
+    expect(await source.findTip()).toBe(second);
+    expect(await textAt(source, second, "version")).toBe("inner");
+  });
+
+  test("a range follows the highest matching tag, up and down", async () => {
+    const { folder, url } = await world.makeRepository();
+    await release(folder, "v1.8.0", "-mrelease");
+    const nine = await release(folder, "v1.9.0");
+    await git(folder, ["pack-refs", "--all"]);
+    const source = world.openSource(url, { config: { semver: "1.x" } });
+    expect(await source.findTip()).toBe(nine);
+    await release(folder, "v1.10.0", "-mrelease");
+    await release(folder, "v2.0.0");
+    expect(await textAt(source, await source.findTip(), "version")).toBe("v1.10.0");
+    await git(folder, ["tag", "--delete", "v1.9.0", "v1.10.0"]);
+    expect(await textAt(source, await source.findTip(), "version")).toBe("v1.8.0");
+  });
+
+  test("a missing tag is an error, and the last good commit can still be read", async () => {
+    const { folder, url } = await world.makeRepository();
+    const commit = await release(folder, "v1.0.0");
+    const source = world.openSource(url, { config: { tag: "v1" } });
+    expect(await refusalOf(source.findTip())).toMatch(
+      /^no-such-tag: .*tag v1 not found; existing tags: v1.0.0$/,
+    );
+    expect(await textAt(source, commit, "version")).toBe("v1.0.0");
+    const range = world.openSource(url, { config: { semver: "2.x" } });
+    expect(await refusalOf(range.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
+  });
+
+  test("a tag of a tree is an error", async () => {
+    const { folder, url } = await world.makeRepository();
+    await release(folder, "v1");
+    await git(folder, ["tag", "-mtree", "tree", "main^{tree}"]);
+    const source = world.openSource(url, { config: { tag: "tree" } });
+    expect(await refusalOf(source.findTip())).toContain("tag tree does not point to a commit");
+  });
+
+  test("a pinned commit ignores the branch and survives the loss of the work folder", async () => {
+    const { folder, url } = await world.makeRepository();
+    const commit = await commitFiles(folder, { files: { version: "pinned" } });
+    await release(folder, "v2");
+    const workDir = join(world.root, "pinned");
+    const source = world.openSource(url, { workDir, config: { commit } });
+    expect(await source.findTip()).toBe(commit);
+    await rm(workDir, { recursive: true, force: true });
+    expect(await textAt(source, commit, "version")).toBe("pinned");
+    const missing = world.openSource(url, { config: { commit: "1".repeat(40) } });
+    expect(await refusalOf(missing.findTip())).toMatch(/^lost-commit: /);
+  });
+
+  test("a previewed name is a branch if there is one, and otherwise a tag", async () => {
+    const { folder, url } = await world.makeRepository();
+    const tagged = await release(folder, "next", "-mrelease");
+    const source = world.openSource(url, { config: { branch: "next", mayBeTag: true } });
+    expect(await source.findTip()).toBe(tagged);
+    const strict = world.openSource(url, { config: { branch: "next" } });
+    expect(await refusalOf(strict.findTip())).toMatch(/^no-such-branch: /);
+    const branched = await commitFiles(folder, { branch: "next", files: { version: "branch" } });
+    expect(await source.findTip()).toBe(branched);
+  });
+});
+
+test("a new matching tag in a local repository triggers the watch", async () => {
+  const world = await makeFolderWorld();
+  onTestFinished(async () => world.close());
+  const { folder, url } = await world.makeRepository();
+  const commits = [await release(folder, "a"), await release(folder, "b")];
+  const onChange = vi.fn<() => void>();
+  world.openSource(url, { config: { semver: "1.x" } }).watch(onChange);
+  // The watch starts in the background, so the first tag may come too early for it.
+  let minor = 0;
+  await vi.waitFor(
+    async () => {
+      minor += 1;
+      await git(folder, ["tag", `v1.${minor}.0`, commits[minor % 2] ?? ""]);
+      expect(onChange).toHaveBeenCalled();
+    },
+    { timeout: 20_000, interval: 200 },
+  );
+});
