@@ -27,14 +27,20 @@ export interface Selection {
   readonly name: string;
 }
 
+/** Receives the key of an object that changed, or `undefined` after a list or a change of the watch's state. */
+export type WatchHandler = (key: ObjectKey | undefined) => void;
+
 /** A list that is kept up to date by a watch. Reading it costs no request. */
 export interface Following {
   readonly selection: Selection;
   /**
    * `syncing`: the first list has not come back. `unreadable`: the kind cannot be listed now (it goes on trying);
    * `objects` are then the last known ones and must not be taken for the truth about absence.
+   * The call takes constant time. Its maps are updated in place, so copy what must survive an `await`.
    */
   state(): FollowingState;
+  /** Discards the watch and lists again. A synced state becomes `syncing` at once, and keeps its objects meanwhile. */
+  relist(): void;
   stop(): void;
 }
 
@@ -144,8 +150,8 @@ export interface ClusterPort {
    * already, and another version of it, are a `conflict`.
    */
   delete(request: DeleteRequest): Promise<void>;
-  /** Starts to follow a selection; `onChange` says only "look again" and is never called before `follow` returned. */
-  follow(selection: Selection, onChange: () => void): Following;
+  /** Starts to follow a selection; `onChange` runs after the state was updated, and never before `follow` returned. */
+  follow(selection: Selection, onChange: WatchHandler): Following;
   recordEvent(event: ClusterEvent): Promise<void>;
   /** Requests sent so far by verb, watches apart: for tests, metrics and "a converged pass makes no request". */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };

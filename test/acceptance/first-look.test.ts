@@ -23,6 +23,7 @@ function holdLists(gate: {
         selection,
         state: () =>
           gate.isOpen ? following.state() : { ...following.state(), kind: "syncing", reason: "" },
+        relist: () => following.relist(),
         stop: () => {
           following.stop();
         },

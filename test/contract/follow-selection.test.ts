@@ -190,7 +190,7 @@ describe("FollowedSelection", () => {
     expect(new Set(errors)).toEqual(new Set(["a watch event handler failed; the watch continues"]));
   });
 
-  test("a state that was handed out does not change under the reader's hands", async () => {
+  test("the objects of a state are updated in place", async () => {
     const api = await startScriptedApi(
       serve({
         list: () => [configMap("a", "1")],
@@ -202,7 +202,7 @@ describe("FollowedSelection", () => {
     await eventually("synced", () => following.state().kind === "synced");
     const before = following.state();
     await eventually("b came", () => namesIn(following).join() === "a,b");
-    expect(before.objects.size).toBe(1);
+    expect(before.objects).toBe(following.state().objects);
     expect(following.state().version).toBeGreaterThan(before.version);
   });
 });

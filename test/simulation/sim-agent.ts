@@ -161,6 +161,7 @@ export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
 
 /** One whole pass of the real code. @returns `undefined` when the process was killed in it. */
 export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined> {
+  agent.port.deliver();
   agent.looksAgain = false;
   try {
     const outcome = await runPass(agent.stack, { isPreview: false });
@@ -174,9 +175,10 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
 }
 
 /** Something rings in the real loop. */
-export function isTriggered({ looksAgain, lookAgainAtMs, port }: SimAgent, nowMs: number): boolean {
-  const hasNews = [...port.followings].some((each) => each.hasNews());
-  return hasNews || looksAgain || (lookAgainAtMs !== undefined && lookAgainAtMs <= nowMs);
+export function isTriggered(agent: SimAgent, nowMs: number): boolean {
+  agent.port.deliver();
+  const { looksAgain, lookAgainAtMs } = agent;
+  return looksAgain || (lookAgainAtMs !== undefined && lookAgainAtMs <= nowMs);
 }
 
 /** By its own words everything is rolled out, and nothing is left to do. */

@@ -14,8 +14,10 @@ import type {
   KindsOf,
   Selection,
   ServedKind,
+  WatchHandler,
 } from "../../src/ports/cluster-port.ts";
 import { patchOwners } from "../support/agent/server-side-apply.ts";
+import { syncMap } from "../support/agent/sync-map.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** The agent's process has ended in the middle of something. */
@@ -148,7 +150,12 @@ export class SimPort implements ClusterPort {
     send();
   }
 
-  follow(selection: Selection, onChange: () => void): Following {
+  /** Each watch that does not lag catches up with the server and calls its handler. */
+  deliver(): void {
+    for (const following of this.followings) following.deliver();
+  }
+
+  follow(selection: Selection, onChange: WatchHandler): Following {
     const following = new SimFollowing(selection, this.#server, onChange);
     this.followings.add(following);
     return following;
@@ -176,6 +183,7 @@ export class SimPort implements ClusterPort {
     if (this.isDead) throw new Killed();
     this.#hooks.onRequest({ verb, key, send: () => void send() });
     if (this.isDead) throw new Killed();
+    this.deliver();
   }
 }
 
@@ -184,42 +192,41 @@ export class SimFollowing implements Following {
   readonly selection: Selection;
   isLagging = false;
   readonly #server: SimServer;
-  readonly onChange: () => void;
+  #onChange: WatchHandler | undefined;
+  readonly #objects = new Map<ObjectKey, JsonObject>();
   #seenSerial = -1;
-  #state: FollowingState = EMPTY;
+  #state: FollowingState = { ...EMPTY, objects: this.#objects };
 
-  constructor(selection: Selection, server: SimServer, onChange: () => void) {
+  constructor(selection: Selection, server: SimServer, onChange: WatchHandler) {
     this.selection = selection;
     this.#server = server;
-    this.onChange = onChange;
-    this.state();
+    this.deliver();
+    this.#onChange = onChange;
   }
 
-  /** Something would be shown that was not shown before. */
-  hasNews(): boolean {
-    const before = this.#state;
-    return this.state().version !== before.version;
+  deliver(): void {
+    if (this.isLagging || this.#seenSerial === this.#server.serial) return;
+    this.#seenSerial = this.#server.serial;
+    const changed = syncMap(this.#objects, this.#server.select(this.selection));
+    const version = this.#state.version + changed.length;
+    this.#state = { ...this.#state, resourceVersion: this.#server.newest(), version };
+    for (const key of changed) this.#onChange?.(key);
   }
 
   state(): FollowingState {
-    if (this.isLagging || this.#seenSerial === this.#server.serial) return this.#state;
-    this.#seenSerial = this.#server.serial;
-    const objects = this.#server.select(this.selection);
-    const isSame = areSame(objects, this.#state.objects);
-    const state: FollowingState = { ...this.#state, resourceVersion: this.#server.newest() };
-    this.#state = isSame ? state : { ...state, objects, version: this.#state.version + 1 };
     return this.#state;
+  }
+
+  relist(): void {
+    this.isLagging = false;
+    this.deliver();
+    this.#onChange?.(undefined);
   }
 
   stop(): void {
     this.isLagging = true;
+    this.#onChange = undefined;
   }
-}
-
-function areSame(a: FollowingState["objects"], b: FollowingState["objects"]): boolean {
-  if (a.size !== b.size) return false;
-  for (const [key, each] of a) if (b.get(key) !== each) return false;
-  return true;
 }
 
 const EMPTY: FollowingState = {

@@ -14,6 +14,7 @@ import type {
   KindsOf,
   Selection,
   ServedKind,
+  WatchHandler,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { Discovery, servesKinds } from "./discovery/discovery.ts";
@@ -186,16 +187,16 @@ export class KubernetesCluster implements ClusterPort {
     if (answer.status >= 400) throw refusalOf(answer, ref);
   }
 
-  follow(selection: Selection, onChange: () => void): Following {
+  follow(selection: Selection, onChange: WatchHandler): Following {
     const { apiVersion, kind } = selection;
     const isAboutKinds = servesKinds({ group: groupOf(apiVersion), kind });
     const followed = new FollowedSelection({
       client: this.#client,
       selection,
       findKind: async () => this.#discovery.find(wantedOfSelection(selection)),
-      onChange: () => {
+      onChange: (key) => {
         if (isAboutKinds) this.#kindsChanged();
-        onChange();
+        onChange(key);
       },
       log: this.#options.log,
     });
@@ -203,6 +204,7 @@ export class KubernetesCluster implements ClusterPort {
     return {
       selection,
       state: () => followed.state(),
+      relist: () => followed.relist(),
       stop: () => {
         this.#followings.delete(followed);
         followed.stop();

@@ -26,7 +26,10 @@ export function findPods(
 const EMPTY: LabelIndex<JsonObject> = indexLabels<JsonObject>([], () => undefined);
 
 /** Of maps that are still in force: each version of a list is indexed once. */
-const indexes = new WeakMap<ReadonlyMap<ObjectKey, JsonObject>, LabelIndex<JsonObject>>();
+const indexes = new WeakMap<
+  ReadonlyMap<ObjectKey, JsonObject>,
+  { version: number; index: LabelIndex<JsonObject> }
+>();
 
 function indexOf(
   view: StackView,
@@ -34,11 +37,11 @@ function indexOf(
   namespace: string,
 ): LabelIndex<JsonObject> {
   const following = view.followings.get(selectionKey(podSelection(kind, namespace)));
-  const objects = following?.state().objects;
-  if (objects === undefined) return EMPTY;
-  const index =
-    indexes.get(objects) ??
-    indexLabels([...objects.values()], (each) => objectAt(each, "metadata", "labels"));
-  indexes.set(objects, index);
+  if (following === undefined) return EMPTY;
+  const { objects, version } = following.state();
+  const known = indexes.get(objects);
+  if (known?.version === version) return known.index;
+  const index = indexLabels([...objects.values()], (each) => objectAt(each, "metadata", "labels"));
+  indexes.set(objects, { version, index });
   return index;
 }

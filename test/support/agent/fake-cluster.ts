@@ -20,11 +20,13 @@ import type {
   KindsOf,
   Selection,
   ServedKind,
+  WatchHandler,
 } from "../../../src/ports/cluster-port.ts";
 import { short } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
 import { findFakeKind, findFakeKinds, isSelected } from "./fake-kinds.ts";
 import { applyObject, isOutdated, patchOwners } from "./server-side-apply.ts";
+import { syncMap } from "./sync-map.ts";
 
 /**
  * A cluster in memory. Each request is a line (`apply ConfigMap/shop/a`, `dry-run …`, `patch …`, `read …`, `list Pod`,
@@ -37,18 +39,36 @@ export class FakeCluster implements ClusterPort {
   /** Namespaces in which objects can be created. */
   readonly namespaces = new Set(["shop"]);
   /** Kinds (`Boat.sea.example`) that are not served. */
-  readonly notServed = new Set<string>();
+  readonly notServed = new ObservedSet(() => this.#stateChanged());
   /** Kinds that cannot be listed now, and why. */
-  readonly unlistable = new Set<string>();
-  listRefusal: "forbidden" | "unreachable" = "forbidden";
+  readonly unlistable = new ObservedSet(() => this.#stateChanged());
+  #listRefusal: "forbidden" | "unreachable" = "forbidden";
   /** Groups whose own server does not answer; their kinds are to be in `notServed`. */
   readonly silent = new Set<string>();
-  /** No list has come back yet. */
-  isListing = false;
+  #isListing = false;
   /** What the watches show stays as it is. */
   isWatchBehind = false;
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #followings = new Set<FakeFollowing>();
+
+  /** No list has come back yet. */
+  get isListing(): boolean {
+    return this.#isListing;
+  }
+
+  set isListing(value: boolean) {
+    this.#isListing = value;
+    this.#stateChanged();
+  }
+
+  get listRefusal(): "forbidden" | "unreachable" {
+    return this.#listRefusal;
+  }
+
+  set listRefusal(value: "forbidden" | "unreachable") {
+    this.#listRefusal = value;
+    this.#stateChanged();
+  }
 
   /** Stores an object as if somebody else had written it. */
   put(object: JsonObject): void {
@@ -66,7 +86,7 @@ export class FakeCluster implements ClusterPort {
   catchUp(): void {
     this.isWatchBehind = false;
     this.isListing = false;
-    for (const following of this.#followings) following.look({ isNews: true });
+    for (const following of this.#followings) following.relist();
   }
 
   /** Requests so far that write, without events; with `clear` of those before. */
@@ -176,7 +196,7 @@ export class FakeCluster implements ClusterPort {
     this.remove(key);
   }
 
-  follow(selection: Selection, onChange: () => void): Following {
+  follow(selection: Selection, onChange: WatchHandler): Following {
     const following = new FakeFollowing(selection, this, onChange);
     this.#followings.add(following);
     return following;
@@ -223,7 +243,37 @@ export class FakeCluster implements ClusterPort {
 
   #changed(): void {
     if (this.isWatchBehind) return;
-    for (const following of this.#followings) following.look({ isNews: false });
+    for (const following of this.#followings) following.deliver();
+  }
+
+  #stateChanged(): void {
+    for (const following of this.#followings) following.checkState();
+  }
+}
+
+class ObservedSet extends Set<string> {
+  readonly #onChange: () => void;
+
+  constructor(onChange: () => void) {
+    super();
+    this.#onChange = onChange;
+  }
+
+  override add(value: string): this {
+    super.add(value);
+    this.#onChange();
+    return this;
+  }
+
+  override delete(value: string): boolean {
+    const had = super.delete(value);
+    this.#onChange();
+    return had;
+  }
+
+  override clear(): void {
+    super.clear();
+    this.#onChange();
   }
 }
 
@@ -236,27 +286,28 @@ function newestIn(objects: Iterable<JsonObject>): string {
 class FakeFollowing implements Following {
   readonly selection: Selection;
   readonly #cluster: FakeCluster;
-  readonly #onChange: () => void;
-  #objects: ReadonlyMap<ObjectKey, JsonObject> = new Map();
-  #gone: ReadonlyMap<ObjectKey, JsonObject> = new Map();
+  #onChange: WatchHandler | undefined;
+  readonly #objects = new Map<ObjectKey, JsonObject>();
+  readonly #gone = new Map<ObjectKey, JsonObject>();
   #resourceVersion = "";
   #version = 0;
-  #isHidden = false;
+  #announced = "";
 
-  constructor(selection: Selection, cluster: FakeCluster, onChange: () => void) {
+  constructor(selection: Selection, cluster: FakeCluster, onChange: WatchHandler) {
     this.selection = selection;
     this.#cluster = cluster;
+    this.checkState();
     this.#onChange = onChange;
-    this.#take();
   }
 
   state(): FollowingState {
-    if (this.#isHidden) this.#take();
+    const kind = this.#kind();
+    const code = kind === "unreadable" ? this.#cluster.listRefusal : undefined;
     return {
-      kind: this.#kind(),
-      reason: this.#kind() === "unreadable" ? this.#cluster.listRefusal : "",
-      code: this.#kind() === "unreadable" ? this.#cluster.listRefusal : undefined,
-      objects: this.#kind() === "not-served" ? new Map() : this.#objects,
+      kind,
+      reason: code ?? "",
+      code,
+      objects: this.#objects,
       gone: this.#gone,
       resourceVersion: this.#resourceVersion,
       version: this.#version,
@@ -264,12 +315,25 @@ class FakeFollowing implements Following {
     };
   }
 
-  look({ isNews }: { readonly isNews: boolean }): void {
-    if (this.#take() || isNews) queueMicrotask(this.#onChange);
+  deliver(): void {
+    for (const key of this.#take()) this.#onChange?.(key);
+  }
+
+  checkState(): void {
+    const { kind, reason } = this.state();
+    if (this.#announced === kind + reason) return;
+    this.#announced = kind + reason;
+    this.relist();
+  }
+
+  relist(): void {
+    this.#take();
+    this.#version += 1;
+    this.#onChange?.(undefined);
   }
 
   stop(): void {
-    this.#objects = new Map();
+    this.#onChange = undefined;
   }
 
   #kind(): FollowingState["kind"] {
@@ -281,19 +345,16 @@ class FakeFollowing implements Following {
   }
 
   /** What cannot be listed stays as it was last seen. */
-  #take(): boolean {
-    this.#isHidden = this.#kind() === "unreadable";
-    if (this.#isHidden) return false;
+  #take(): readonly ObjectKey[] {
+    if (this.#kind() === "unreadable") return [];
     this.#resourceVersion = newestIn(this.#cluster.objects.values());
-    const objects = this.#cluster.selected(this.selection);
-    const isSame =
-      objects.size === this.#objects.size &&
-      [...objects].every(([key, object]) => this.#objects.get(key) === object);
-    if (isSame) return false;
-    const gone = [...this.#objects].filter(([key]) => !objects.has(key));
-    if (this.selection.kind === "Job") this.#gone = new Map([...this.#gone, ...gone]);
-    this.#objects = objects;
-    this.#version += 1;
-    return true;
+    const objects =
+      this.#kind() === "not-served" ? new Map() : this.#cluster.selected(this.selection);
+    if (this.selection.kind === "Job") {
+      for (const [key, job] of this.#objects) if (!objects.has(key)) this.#gone.set(key, job);
+    }
+    const changed = syncMap(this.#objects, objects);
+    this.#version += changed.length;
+    return changed;
   }
 }

@@ -11,7 +11,7 @@ export class EditMemory {
   readonly #seen = new Map<ObjectKey, readonly SeenEdit[]>();
 
   all(): ReadonlyMap<ObjectKey, readonly SeenEdit[]> {
-    return new Map(this.#seen);
+    return this.#seen;
   }
 
   /** Two versions of one object that follow each other. */

@@ -3,7 +3,12 @@ import { ClusterError } from "../../../core/base/errors.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
-import type { Following, FollowingState, Selection } from "../../../ports/cluster-port.ts";
+import type {
+  Following,
+  FollowingState,
+  Selection,
+  WatchHandler,
+} from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateRefusal } from "../http/api-errors.ts";
@@ -48,7 +53,7 @@ interface FollowOptions {
   readonly selection: Selection;
   /** From discovery; `undefined` while the kind is not served. */
   readonly findKind: () => Promise<DiscoveredKind | undefined>;
-  readonly onChange: () => void;
+  readonly onChange: WatchHandler;
   readonly log: LogPort;
   readonly times?: FollowTimes;
 }
@@ -64,11 +69,11 @@ export class FollowedSelection implements Following {
   readonly #options: FollowOptions;
   readonly #times: FollowTimes;
   readonly #stop = new AbortController();
-  #objects = new Map<ObjectKey, JsonObject>();
+  readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #gone = new Map<ObjectKey, JsonObject>();
   readonly #edits = new EditMemory();
   #state: FollowingState;
-  #isChanged = false;
+  #attempt = new AbortController();
   /** The newest seen. */
   #resourceVersion = "";
   #mustList = true;
@@ -83,8 +88,9 @@ export class FollowedSelection implements Following {
     this.#state = {
       kind: "syncing",
       reason: "the initial list has not completed",
-      objects: new Map(),
-      gone: new Map(),
+      objects: this.#objects,
+      gone: this.#gone,
+      edits: this.#edits.all(),
       resourceVersion: "",
       version: 0,
       changedAtMs: Date.now(),
@@ -94,15 +100,19 @@ export class FollowedSelection implements Following {
   }
 
   state(): FollowingState {
-    if (this.#isChanged) {
-      this.#isChanged = false;
-      const [objects, gone] = [new Map(this.#objects), new Map(this.#gone)];
-      this.#state = { ...this.#state, objects, gone, edits: this.#edits.all() };
-    }
     return { ...this.#state, resourceVersion: this.#resourceVersion };
   }
 
+  relist(): void {
+    this.#mustList = true;
+    this.#attempt.abort();
+    this.#wake.abort();
+    if (this.#state.kind === "synced")
+      this.#changed({ kind: "syncing", reason: "the objects are being listed again" });
+  }
+
   stop(): void {
+    this.#attempt.abort();
     this.#stop.abort();
     this.#wake.abort();
   }
@@ -124,13 +134,14 @@ export class FollowedSelection implements Following {
   /** Lists when needed, then watches until the watch ends. Returns how long to wait before the next look. */
   async #look(): Promise<number> {
     const startedAtMs = Date.now();
+    this.#attempt = new AbortController();
     try {
       const kind = await this.#options.findKind();
       if (kind === undefined) return this.#notServed();
       if (this.#mustList) await this.#list(kind);
       await this.#watch(kind);
     } catch (error) {
-      if (this.#stop.signal.aborted) return 0;
+      if (this.#attempt.signal.aborted) return 0;
       if (!(error instanceof ClusterError)) {
         this.#options.log.error("watch failed with an internal error; retrying", {
           kind: this.selection.kind,
@@ -149,11 +160,12 @@ export class FollowedSelection implements Following {
       path: this.#path(kind),
       query: selectionQuery(this.selection),
       what: describeSelection(this.selection),
-      signal: this.#stop.signal,
+      signal: this.#attempt.signal,
       keep: (item) => keepItem(item, this.selection),
     });
     // What is no longer listed is gone: a gap in the watch must not keep it.
-    this.#objects = new Map(items.map((item) => [objectKey(idOf(item)), item]));
+    this.#objects.clear();
+    for (const item of items) this.#objects.set(objectKey(idOf(item)), item);
     this.#edits.forgetAll();
     this.#resourceVersion = resourceVersion;
     this.#mustList = false;
@@ -171,7 +183,7 @@ export class FollowedSelection implements Following {
       resourceVersion: this.#resourceVersion,
     });
     const path = `${this.#path(kind)}?${query.toString()}`;
-    const stream = await this.#options.client.open({ path, idleMs, signal: this.#stop.signal });
+    const stream = await this.#options.client.open({ path, idleMs, signal: this.#attempt.signal });
     if (stream.kind === "refused") {
       this.#mustList = stream.answer.status === 410;
       if (this.#mustList) return;
@@ -185,9 +197,8 @@ export class FollowedSelection implements Following {
     const lines = new JsonLines();
     for await (const chunk of stream.chunks) {
       const results = lines.push(chunk).map((event) => this.#take(event));
-      if (results.includes("changed")) this.#changed({});
       // Too old: everything is listed again, and what went meanwhile goes with it.
-      this.#mustList = results.includes("expired");
+      this.#mustList ||= results.includes("expired");
       if (this.#mustList) return;
     }
   }
@@ -210,6 +221,7 @@ export class FollowedSelection implements Following {
       if (type === "MODIFIED") this.#edits.note(key, this.#objects.get(key), kept);
       else this.#edits.forget(key);
       this.#objects.set(key, kept);
+      this.#changed({}, key);
       return "changed";
     }
     this.#keepGone(key, object);
@@ -218,6 +230,7 @@ export class FollowedSelection implements Following {
     if (present === undefined || uidOf(present) !== uidOf(object)) return "same";
     this.#objects.delete(key);
     this.#edits.forget(key);
+    this.#changed({}, key);
     return "changed";
   }
 
@@ -241,7 +254,7 @@ export class FollowedSelection implements Following {
 
   #notServed(): number {
     this.#mustList = true;
-    this.#objects = new Map();
+    this.#objects.clear();
     const reason = `the cluster does not serve ${this.selection.kind} in ${this.selection.apiVersion}`;
     if (this.#state.kind !== "not-served") this.#changed({ kind: "not-served", reason });
     return Math.min(this.#backOff(), this.#times.notServedMsMax);
@@ -266,13 +279,12 @@ export class FollowedSelection implements Following {
     return fullMs * (0.5 + Math.random() / 2);
   }
 
-  #changed(to: Partial<Pick<FollowingState, "kind" | "reason" | "code">>): void {
-    this.#isChanged = true;
+  #changed(to: Partial<Pick<FollowingState, "kind" | "reason" | "code">>, key?: ObjectKey): void {
     const version = this.#state.version + 1;
     this.#state = { ...this.#state, ...to, version, changedAtMs: Date.now() };
     if (this.#stop.signal.aborted) return;
     try {
-      this.#options.onChange();
+      this.#options.onChange(key);
     } catch (error) {
       this.#options.log.error("a watch event handler failed; the watch continues", {
         kind: this.selection.kind,
