@@ -1,4 +1,59 @@
+import { CLOUDNATIVE_PG } from "./data/cloudnative-pg.ts";
+import { ECK } from "./data/eck.ts";
+import { MARIADB } from "./data/mariadb.ts";
+import { PERCONA } from "./data/percona.ts";
+import { RABBITMQ } from "./data/rabbitmq.ts";
+import { ROOK } from "./data/rook.ts";
+import { STRIMZI } from "./data/strimzi.ts";
+import { VOLUME_SNAPSHOTS } from "./data/volume-snapshots.ts";
+import { ZALANDO_POSTGRES } from "./data/zalando-postgres.ts";
+import { ARGO_ROLLOUTS } from "./delivery/argo-rollouts.ts";
+import { ARGO_WORKFLOWS } from "./delivery/argo-workflows.ts";
+import { FLAGGER } from "./delivery/flagger.ts";
+import { FLUX } from "./delivery/flux.ts";
+import { KAPP_CONTROLLER } from "./delivery/kapp-controller.ts";
+import { KNATIVE } from "./delivery/knative.ts";
+import { OLM } from "./delivery/olm.ts";
+import { APICAST } from "./network/apicast.ts";
+import { GATEWAY_API } from "./network/gateway-api.ts";
+import { ISTIO } from "./network/istio.ts";
+import { CLUSTER_API } from "./operations/cluster-api.ts";
+import { CROSSPLANE } from "./operations/crossplane.ts";
+import { KEDA } from "./operations/keda.ts";
+import { OPENTELEMETRY } from "./operations/opentelemetry.ts";
+import { PROMETHEUS } from "./operations/prometheus.ts";
 import type { Integration } from "./schema/integration.ts";
+import { CERT_MANAGER } from "./security/cert-manager.ts";
+import { EXTERNAL_SECRETS } from "./security/external-secrets.ts";
+import { SEALED_SECRETS } from "./security/sealed-secrets.ts";
 
 /** The built-in integrations. Each feature compiles its own section, and lets a stack's configuration override it. */
-export const CATALOGUE: readonly Integration[] = [];
+export const CATALOGUE: readonly Integration[] = [
+  APICAST,
+  ARGO_ROLLOUTS,
+  ARGO_WORKFLOWS,
+  CERT_MANAGER,
+  CLOUDNATIVE_PG,
+  CLUSTER_API,
+  CROSSPLANE,
+  ECK,
+  EXTERNAL_SECRETS,
+  FLAGGER,
+  FLUX,
+  GATEWAY_API,
+  ISTIO,
+  KAPP_CONTROLLER,
+  KEDA,
+  KNATIVE,
+  MARIADB,
+  OLM,
+  OPENTELEMETRY,
+  PERCONA,
+  PROMETHEUS,
+  RABBITMQ,
+  ROOK,
+  SEALED_SECRETS,
+  STRIMZI,
+  VOLUME_SNAPSHOTS,
+  ZALANDO_POSTGRES,
+];

@@ -1,0 +1,16 @@
+import type { Integration } from "../schema/integration.ts";
+
+export const ZALANDO_POSTGRES: Integration = {
+  name: "Zalando Postgres",
+  sources: [
+    "https://github.com/zalando/postgres-operator/blob/HEAD/pkg/apis/acid.zalan.do/v1/const.go",
+  ],
+  health: [
+    {
+      kind: "postgresql.acid.zalan.do",
+      ready: `status.PostgresClusterStatus == "Running"`,
+      failed: `status.PostgresClusterStatus in ["CreateFailed", "UpdateFailed", "SyncFailed", "Invalid"]`,
+    },
+    { kind: "*.acid.zalan.do", ready: "true" },
+  ],
+};

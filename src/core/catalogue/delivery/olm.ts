@@ -1,0 +1,25 @@
+import type { Integration } from "../schema/integration.ts";
+
+export const OLM: Integration = {
+  name: "Operator Lifecycle Manager",
+  sources: ["https://github.com/operator-framework/api/tree/HEAD/pkg/operators"],
+  health: [
+    // With manual approval, an upgrade on offer leaves the installed version healthy.
+    {
+      kind: "Subscription.operators.coreos.com",
+      ready: `exists(status.installedCSV) && (status.state == "AtLatestKnown" || status.conditions[type=InstallPlanPending].reason == "RequiresApproval")`,
+      progressing: "condition(ResolutionFailed)",
+      failed: `status.state == "UpgradeFailed" || condition(InstallPlanFailed)`,
+    },
+    {
+      kind: "ClusterServiceVersion.operators.coreos.com",
+      ready: `status.phase == "Succeeded"`,
+      failed: `status.phase == "Failed"`,
+    },
+    {
+      kind: "CatalogSource.operators.coreos.com",
+      ready: `status.connectionState.lastObservedState == "READY"`,
+    },
+    { kind: "OperatorGroup.operators.coreos.com", ready: "exists(status.lastUpdated)" },
+  ],
+};

@@ -1,0 +1,23 @@
+import type { Integration } from "../schema/integration.ts";
+
+export const ISTIO: Integration = {
+  name: "Istio",
+  sources: [
+    "https://istio.io/docs/reference/config/config-status",
+    "https://github.com/istio/api/blob/001ca68fb1a774a8c2e760d0d49d8a9b26598509/operator/v1alpha1/operator.proto",
+  ],
+  health: [
+    {
+      kind: "IstioOperator.install.istio.io",
+      ready: `status.status == "HEALTHY"`,
+      failed: `status.status == "ERROR"`,
+    },
+    // Status is off by default. An analysis error is often a reference to an object that is about to be created.
+    {
+      kind: "*.istio.io",
+      ready: `!any(status.validationMessages, level in ["ERROR", "Error"])`,
+      progressing: "!condition(Reconciled)",
+      observedGeneration: "ignored",
+    },
+  ],
+};

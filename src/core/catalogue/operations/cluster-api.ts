@@ -1,0 +1,20 @@
+import type { Integration } from "../schema/integration.ts";
+
+const MACHINES = {
+  ready: "condition(Ready) || (!exists(status.conditions[type=Ready]) && condition(Available))",
+  progressing: `condition(RollingOut) || condition(ScalingUp) || condition(ScalingDown) || condition(Paused) || status.updatedReplicas < status.replicas || status.phase in ["Pending", "Provisioning", "ScalingUp", "ScalingDown"]`,
+  failed: `status.phase == "Failed" || exists(status.failureReason)`,
+} as const;
+
+export const CLUSTER_API: Integration = {
+  name: "Cluster API",
+  sources: ["https://github.com/kubernetes-sigs/cluster-api/tree/HEAD/api/core/v1beta2"],
+  health: [
+    // The summary condition is Ready in v1beta1, and mostly Available in v1beta2.
+    { kind: "Cluster.cluster.x-k8s.io", ...MACHINES },
+    { kind: "Machine.cluster.x-k8s.io", ...MACHINES },
+    { kind: "MachineDeployment.cluster.x-k8s.io", ...MACHINES },
+    { kind: "MachinePool.cluster.x-k8s.io", ...MACHINES },
+    { kind: "KubeadmControlPlane.controlplane.cluster.x-k8s.io", ...MACHINES },
+  ],
+};

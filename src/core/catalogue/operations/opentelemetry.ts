@@ -1,0 +1,18 @@
+import type { Integration } from "../schema/integration.ts";
+
+export const OPENTELEMETRY: Integration = {
+  name: "OpenTelemetry",
+  sources: [
+    "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/status/collector",
+  ],
+  health: [
+    // Ready says that the workload was written, not that its pods run.
+    {
+      kind: "OpenTelemetryCollector.opentelemetry.io",
+      ready: `spec.mode == "sidecar" || spec.replicas == 0 || complete(status.scale.statusReplicas)`,
+      progressing: "!condition(Ready)",
+      failed: `status.conditions[type=Ready].reason == "ReconcileError"`,
+    },
+    { kind: "Instrumentation.opentelemetry.io", ready: "true" },
+  ],
+};
