@@ -11,9 +11,9 @@ export interface SeenEvent {
 }
 
 /**
- * A raw watch of the bench's own, so that nothing of the product judges the product.
+ * Watches `path`, which includes the query.
  *
- * @returns what ends it.
+ * @returns a function that stops the watch.
  */
 export async function watchObjects(
   { url, ca, token }: KubeAddress,
@@ -21,7 +21,7 @@ export async function watchObjects(
   see: (event: SeenEvent) => void,
 ): Promise<() => void> {
   const agent = new Agent({ connect: { ca }, bodyTimeout: 0 });
-  const answer = await request(`${url}${path}?watch=true`, {
+  const answer = await request(`${url}${path}`, {
     dispatcher: agent,
     headers: { authorization: `Bearer ${token}` },
   });

@@ -1,0 +1,103 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+
+const WAIT_MS_MAX = 20 * 60_000;
+
+export interface AgentOptions {
+  readonly main: string;
+  /** Holds agent.config.yaml. */
+  readonly folder: string;
+  readonly probesPort: number;
+  readonly profilePrefix: string | undefined;
+}
+
+interface Usage {
+  readonly cpuMs: number;
+  readonly peakMiB: number;
+}
+
+/** `lockstep run` as a child process. */
+export class AgentProcess {
+  readonly startedAtMs = performance.now();
+  readonly #options: AgentOptions;
+  readonly #child: ChildProcess;
+  readonly #exit: Promise<unknown>;
+
+  constructor(options: AgentOptions) {
+    this.#options = options;
+    const log = openSync(join(options.folder, "agent.log"), "w");
+    const probe = join(import.meta.dirname, "probe.js");
+    this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
+      cwd: options.folder,
+      env: { ...process.env, BENCH_PROFILE: options.profilePrefix ?? "" },
+      stdio: ["ignore", log, log, "ipc"],
+    });
+    closeSync(log);
+    this.#exit = once(this.#child, "exit");
+  }
+
+  /** Since the process started. */
+  async usage(request = {}): Promise<Usage> {
+    this.#child.send(request, () => undefined);
+    const [usage] = await this.whileAlive(once(this.#child, "message"));
+    return usage;
+  }
+
+  /** Starts a new CPU profile. The one so far is saved if it is given a name. */
+  async cutProfile(name?: string): Promise<void> {
+    const prefix = this.#options.profilePrefix;
+    if (prefix === undefined) return;
+    await this.usage({ restartProfile: true, profileFile: name && `${prefix}-${name}.cpuprofile` });
+  }
+
+  /** Fails with the end of the agent's log if it exits first, or if the wait is too long. */
+  async whileAlive<Result>(work: Promise<Result>): Promise<Result> {
+    const timeout = delay(WAIT_MS_MAX, undefined, { ref: false });
+    const ended = Promise.race([this.#exit, timeout]).then(() => undefined);
+    const done = await Promise.race([work.then((result) => ({ result })), ended]);
+    if (done === undefined) throw this.#failure();
+    return done.result;
+  }
+
+  async until(isDone: () => Promise<boolean>, intervalMs: number): Promise<void> {
+    const deadline = performance.now() + WAIT_MS_MAX;
+    while (!(await isDone())) {
+      const hasExited = (this.#child.exitCode ?? this.#child.signalCode) !== null;
+      if (hasExited || performance.now() > deadline) throw this.#failure();
+      await delay(intervalMs);
+    }
+  }
+
+  async untilInSync(stacks: number): Promise<void> {
+    await this.until(async () => {
+      const metrics = await fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
+        .then(async (response) => response.text())
+        .catch(() => "");
+      return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stacks;
+    }, 250);
+  }
+
+  /** Waits until the agent uses less than a fifth of a core, for at most 50 intervals. */
+  async untilIdle(intervalMs: number): Promise<void> {
+    for (let tries = 0; tries < 50; tries += 1) {
+      const before = await this.usage();
+      await delay(intervalMs);
+      if ((await this.usage()).cpuMs - before.cpuMs < intervalMs / 5) return;
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#child.kill("SIGTERM");
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), 30_000);
+    await this.#exit;
+    clearTimeout(timer);
+  }
+
+  #failure(): Error {
+    const log = readFileSync(join(this.#options.folder, "agent.log"), "utf8");
+    return new Error(`the agent exited or did not finish in time:\n${log.slice(-3000)}`);
+  }
+}
