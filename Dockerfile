@@ -14,10 +14,11 @@ RUN go install -ldflags "-s -w" "github.com/getsops/sops/v3/cmd/sops@${SOPS_VERS
 FROM node:22-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
-RUN npm ci
-COPY tsconfig.json tsconfig.build.json tsconfig.page.json ./
-COPY src ./src
-RUN npm run build && npm prune --omit=dev
+RUN npm ci --ignore-scripts
+COPY . .
+# The image holds the same files as the package, which `npm pack` builds.
+RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
+    && npm prune --omit=dev --ignore-scripts
 
 # Runs unprivileged. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:22-bookworm-slim
@@ -31,15 +32,8 @@ RUN groupadd --gid 65532 lockstep \
     && install -d -o 65532 -g 65532 /work
 COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
-COPY --from=build --chown=root:root /app/package.json ./
 COPY --from=build --chown=root:root /app/node_modules ./node_modules
-COPY --from=build --chown=root:root /app/dist ./dist
-COPY --from=build --chown=root:root /app/src/web/page/page.css /app/src/web/page/icon.svg ./src/web/page/
-# What the embedded cluster and the demo read.
-COPY --from=build --chown=root:root /app/src/embedded/api/wire-fields.json ./src/embedded/api/
-COPY --from=build --chown=root:root /app/src/embedded/kinds/resources.json ./src/embedded/kinds/
-COPY --from=build --chown=root:root /app/src/embedded/schema/kubernetes-types.json ./src/embedded/schema/
-COPY --chown=root:root manifests-example ./manifests-example
+COPY --from=build --chown=root:root /tmp/package ./
 USER 65532:65532
 VOLUME ["/work"]
 # The probes and the metrics; the page listens on the container's own loopback.

@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 import { randomBytes } from "node:crypto";
 import { homedir, hostname } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -11,7 +10,6 @@ import { watchText } from "./adapters/files/file-watch.ts";
 import { openFolder } from "./adapters/files/folder-source.ts";
 import { openHookSecret } from "./adapters/files/hook-secret.ts";
 import { typedPath } from "./adapters/files/paths.ts";
-import { readVersion } from "./adapters/files/version.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
 import { openOffers } from "./adapters/forge/connection.ts";
 import { openLedger } from "./adapters/git/branches/report-branch.ts";
@@ -29,7 +27,7 @@ import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { openStack, type Stack } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
-import { parseArguments } from "./cli/arguments/parser.ts";
+import type { Command } from "./cli/arguments/command.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
 import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts";
 import { openScreen } from "./cli/context/screen.ts";
@@ -40,6 +38,7 @@ import { EXIT_CODES } from "./cli/output/exit-code.ts";
 import { renderJson } from "./cli/output/json.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
+import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
@@ -73,20 +72,16 @@ const clusterPins = new ClusterPins();
 /** The embedded cluster, once somebody asked for it. */
 let embedded: Promise<OpenEmbedded> | undefined;
 
-process.exitCode = await main();
+export function rejectArguments(problems: readonly Problem[]): number {
+  screen.write(renderProblems(problems, screen.palette));
+  return EXIT_CODES.problem;
+}
 
-async function main(): Promise<number> {
-  const version = await readVersion();
-  const parsed = parseArguments(process.argv.slice(2), version);
-  if (!parsed.ok) {
-    screen.write(renderProblems(parsed.problems, screen.palette));
-    return EXIT_CODES.problem;
-  }
-  const command = parsed.value;
-  if ("text" in command) {
-    process.stdout.write(command.text);
-    return EXIT_CODES.inSync;
-  }
+/** Connects the adapters to a command, runs it, and returns the exit code. */
+export async function main(
+  command: Exclude<Command, { readonly text: string }>,
+  version: string,
+): Promise<number> {
   listenForDefects();
   process.once("exit", abandonRenders);
   // An agent that is told to end has done its work; a command that is broken off has not.

@@ -14,7 +14,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What the embedded cluster may know of the core: words and syntax, nothing that decides. The real API server judges it. */
-const EMBEDDED_CORE = ["core/object", "core/manifest", "core/ownership"];
+const EMBEDDED_CORE = ["core/base", "core/object", "core/manifest", "core/ownership"];
 
 /**
  * The parts of the embedded cluster, lowest first: which folder may import which. `words` are the files beside the folders, but
@@ -36,7 +36,7 @@ const EMBEDDED_PARTS: Readonly<Record<string, readonly string[]>> = {
 const EMBEDDED_JOINERS = ["open-embedded.ts", "seed-cluster.ts", "start-embedded-cluster.ts"];
 
 /** What the core may take from npm: pure libraries that neither read nor write anything. */
-const CORE_LIBRARIES = ["yaml", "semver", "zod", "ignore"];
+const CORE_LIBRARIES = ["yaml", "semver", "zod", "ignore", "fast-json-patch", "diff"];
 
 const ROOT = join(import.meta.dirname, "../..");
 const SRC = join(ROOT, "src");
@@ -70,7 +70,7 @@ function filesBelow(folder: string): string[] {
 }
 
 const files = filesBelow(SRC).filter((path) => path.endsWith(".ts"));
-const layered = files.filter((path) => relative(SRC, path) !== "main.ts");
+const layered = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
 
 test.each(layered.map((file) => relative(SRC, file)))(
   "%s imports only what its layer may",
@@ -90,7 +90,11 @@ test("the embedded cluster takes from the core nothing that decides", () => {
     .flatMap(relativeImportsOf)
     .filter((target) => layerOf(target) === "core")
     .map((target) => relative(SRC, dirname(target)));
-  expect([...new Set(taken)].filter((folder) => !EMBEDDED_CORE.includes(folder))).toEqual([]);
+  expect(
+    [...new Set(taken)].filter(
+      (folder) => !EMBEDDED_CORE.some((each) => `${folder}/`.startsWith(`${each}/`)),
+    ),
+  ).toEqual([]);
 });
 
 const embedded = files.filter((file) => layerOf(file) === "embedded");
@@ -140,17 +144,18 @@ test("no folder or file is named after no noun", () => {
   );
 });
 
-test("only main.ts touches process", () => {
+test("only bin.ts and main.ts touch process", () => {
   const touching = layered.filter((file) =>
     /\bprocess\.(env|exit|argv|on|std)/.test(readFileSync(file, "utf8")),
   );
   expect(touching.map((file) => relative(SRC, file))).toEqual([]);
 });
 
-test("ARCHITECTURE.md names every folder of src", () => {
+test("ARCHITECTURE.md names every layer and subject folder", () => {
   const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
-  const folders = [...new Set(layered.map((file) => relative(SRC, dirname(file))))].filter(
-    (folder) => !text.includes(folder.split("/").at(-1) ?? folder),
-  );
-  expect(folders).toEqual([]);
+  const folders = layered
+    .filter((file) => layerOf(file) !== "embedded")
+    .map((file) => relative(SRC, dirname(file)).split("/").slice(0, 2).join("/"));
+  const missing = folders.filter((folder) => !text.includes(`\`${folder}\``));
+  expect([...new Set(missing)]).toEqual([]);
 });

@@ -1,0 +1,58 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join, relative, sep } from "node:path";
+import { defineConfig, type Plugin } from "rolldown";
+
+const ROOT = import.meta.dirname;
+
+/** Lets a bundled module find data files relative to its source file, as it does in the tests. */
+const sourceUrls: Plugin = {
+  name: "source-urls",
+  transform: {
+    filter: { code: "import.meta.url" },
+    handler(code, id) {
+      const path = relative(ROOT, id).replaceAll(sep, "/");
+      if (!path.startsWith("src/")) return undefined;
+      return code.replaceAll("import.meta.url", `new URL("../${path}", import.meta.url).href`);
+    },
+  },
+};
+
+/** Collects the licences of the bundled libraries. */
+const licenses: Plugin = {
+  name: "licenses",
+  generateBundle() {
+    const folders = [...this.getModuleIds()].flatMap(
+      (id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll(sep, "/")) ?? [],
+    );
+    const source = [...new Set(folders)].toSorted().map(licenseOf).join("\n\n");
+    this.emitFile({ type: "asset", fileName: "THIRD-PARTY-LICENSES.txt", source });
+  },
+};
+
+function licenseOf(folder: string): string {
+  const texts = readdirSync(folder)
+    .filter((name) => /^(licen[cs]e|notice)/i.test(name))
+    .map((name) => readFileSync(join(folder, name), "utf8"));
+  const manifest = readFileSync(join(folder, "package.json"), "utf8");
+  const heading = JSON.stringify(JSON.parse(manifest), ["name", "version", "license"]);
+  return [heading, ...texts].join("\n\n");
+}
+
+// Node spends most of an unbundled start on resolving and reading more than a thousand small files.
+export default defineConfig({
+  input: { main: "src/bin.ts" },
+  platform: "node",
+  external: [/^@kubernetes\/client-node/],
+  plugins: [sourceUrls, licenses],
+  output: {
+    dir: "dist",
+    cleanDir: true,
+    comments: false,
+    // Names and lines stay, for stack traces. V8 keeps all source text in memory, at twice the size unless it is ASCII.
+    minify: {
+      compress: false,
+      mangle: false,
+      codegen: { removeWhitespace: false, asciiOnly: true },
+    },
+  },
+});
