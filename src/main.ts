@@ -40,7 +40,7 @@ import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
 import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
-import { EmbeddedError } from "./embedded/embedded-error.ts";
+import { EmbeddedError } from "./embedded/base/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
 import { serveAgent } from "./web/servers.ts";
 

@@ -1,9 +1,9 @@
 import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readServer } from "./api/read-server.ts";
-import { HUMAN_PACE, type Pace } from "./controllers/pace.ts";
-import { EmbeddedError } from "./embedded-error.ts";
+import { readServer } from "./api/credentials/read-server.ts";
+import { EmbeddedError } from "./base/embedded-error.ts";
+import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { startEmbeddedCluster } from "./start-embedded-cluster.ts";
 
 /** The embedded cluster of a work folder. */

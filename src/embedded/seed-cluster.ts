@@ -1,8 +1,8 @@
 import { type JsonObject, textAt } from "../core/object/json.ts";
-import type { World } from "./kinds/resource.ts";
+import { StatusError } from "./base/status-error.ts";
+import type { World } from "./kinds/model/resource.ts";
 import { answerCall } from "./requests/answer-call.ts";
-import type { ObjectCall } from "./requests/object-call.ts";
-import { StatusError } from "./status-error.ts";
+import type { ObjectCall } from "./requests/call/object-call.ts";
 
 /** As which field manager the server writes its own objects. */
 const USER_AGENT = "kube-apiserver";

@@ -1,12 +1,12 @@
 import { randomInt, randomUUID } from "node:crypto";
-import { keepCredentials } from "./api/keep-credentials.ts";
+import { keepCredentials } from "./api/credentials/keep-credentials.ts";
+import { type ClusterAddress, writeKubeconfig } from "./api/credentials/write-kubeconfig.ts";
 import { startApiServer } from "./api/start-api-server.ts";
-import { type ClusterAddress, writeKubeconfig } from "./api/write-kubeconfig.ts";
-import { HUMAN_PACE, type Pace } from "./controllers/pace.ts";
+import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
+import { systemTimers } from "./controllers/runtime/system-timers.ts";
 import { startControllers } from "./controllers/start-controllers.ts";
-import { systemTimers } from "./controllers/system-timers.ts";
+import type { World } from "./kinds/model/resource.ts";
 import { openCatalogue } from "./kinds/open-catalogue.ts";
-import type { World } from "./kinds/resource.ts";
 import { seedCluster } from "./seed-cluster.ts";
 import type { ObjectStore } from "./store/object-store.ts";
 import { openStore } from "./store/open-store.ts";

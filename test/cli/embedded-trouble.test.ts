@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { isJsonObject, listAt, textAt } from "../../src/core/object/json.ts";
-import type { ClusterAddress } from "../../src/embedded/api/write-kubeconfig.ts";
+import type { ClusterAddress } from "../../src/embedded/api/credentials/write-kubeconfig.ts";
 import { encodeStateLine } from "../../src/embedded/store/state-line.ts";
 import { openEmbeddedWorkplace } from "../support/cli/embedded-workplace.ts";
 import { lockstep, type RunningLockstep, startLockstep } from "../support/cli/run-lockstep.ts";

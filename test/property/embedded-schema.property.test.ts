@@ -1,15 +1,15 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isJsonObject, type Json } from "../../src/core/object/json.ts";
-import { checkValues } from "../../src/embedded/schema/check-values.ts";
+import { StatusError } from "../../src/embedded/base/status-error.ts";
 import { schemaOfCrd } from "../../src/embedded/schema/crd-schema.ts";
-import { decodeObject } from "../../src/embedded/schema/decode-object.ts";
+import { decodeObject } from "../../src/embedded/schema/decoding/decode-object.ts";
 import { fillDefaults } from "../../src/embedded/schema/default-values.ts";
 import { loadKubernetesTypes } from "../../src/embedded/schema/kubernetes-types.ts";
 import { makeSchema } from "../../src/embedded/schema/make-schema.ts";
 import type { Schema } from "../../src/embedded/schema/schema.ts";
-import { strategicMerge } from "../../src/embedded/schema/strategic-merge.ts";
-import { StatusError } from "../../src/embedded/status-error.ts";
+import { strategicMerge } from "../../src/embedded/schema/strategic-merge/strategic-merge.ts";
+import { checkValues } from "../../src/embedded/schema/validation/check-values.ts";
 
 const types = loadKubernetesTypes();
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { isJsonObject, textAt } from "../../src/core/object/json.ts";
 import { loadKubernetesTypes } from "../../src/embedded/schema/kubernetes-types.ts";
 
-// Writes `src/embedded/api/wire-fields.json`: the field numbers that the types of the served kinds have in Protocol Buffers.
+// Writes `src/embedded/api/protobuf/wire-fields.json`: the field numbers that the types of the served kinds have in Protocol Buffers.
 
-const TARGET = join(import.meta.dirname, "../../src/embedded/api/wire-fields.json");
+const TARGET = join(import.meta.dirname, "../../src/embedded/api/protobuf/wire-fields.json");
 const OUTPUT_MAX_BYTES = 8 * 1024 * 1024;
 
 const rows: unknown = JSON.parse(

@@ -1,4 +1,3 @@
-import { awaitsRestart } from "../report/awaits-restart.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
 /** The mode of all its objects is `off`: nothing of the stack was looked at. */
@@ -27,4 +26,14 @@ export function isTipRefused({
   tip,
 }: Pick<StackStatus, "problems" | "revision" | "tip">): boolean {
   return problems.length > 0 && (tip !== revision || revision === "");
+}
+
+/** A source of it changed, and its pods are about to restart: it is not where it will be. */
+export function awaitsRestart({
+  conditions,
+  mode = "enforce",
+  phase,
+}: Pick<ObjectStatus, "conditions" | "mode" | "phase">): boolean {
+  const isDue = conditions.some(({ type }) => type === "RestartDue");
+  return isDue && mode === "enforce" && phase === "Ready";
 }

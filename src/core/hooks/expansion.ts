@@ -1,9 +1,15 @@
 import type { Problem } from "../base/problem.ts";
 import { quoted } from "../base/text.ts";
+import {
+  describeExclusion,
+  eventsOf,
+  type Hook,
+  isSkipHook,
+  readHooks,
+} from "../manifest/hook-annotations.ts";
 import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
 import { objectAt, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { describeExclusion, eventsOf, type Hook, isSkipHook, readHooks } from "./annotations.ts";
 
 /** Each hook takes one line of the state ConfigMap. */
 const HOOKS_MAX = 500;

@@ -2,9 +2,9 @@ import { groupBy } from "../base/group-by.ts";
 import { compareText } from "../base/text.ts";
 import { type Edge, makeEdge } from "../graph/model/edge.ts";
 import { isFoundByLabels } from "../graph/structure/edges.ts";
+import { type Hook, waveOf } from "../manifest/hook-annotations.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
-import { type Hook, waveOf } from "./annotations.ts";
 
 /** An object's position in a rollout. A stage is one weight or wave of one phase. */
 interface Slot {

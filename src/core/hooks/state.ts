@@ -1,4 +1,4 @@
-import type { Occasion } from "./annotations.ts";
+import type { Occasion } from "../manifest/hook-annotations.ts";
 
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
 export const RETRY_KEY = "lockstep.dev/retry-hooks";

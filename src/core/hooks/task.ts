@@ -1,7 +1,7 @@
+import { isHookTask } from "../manifest/hook-annotations.ts";
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../object/json.ts";
 import { annotationOf, isTerminating, uidOf } from "../object/live-object.ts";
 import { conditionStatus } from "../rollout/status.ts";
-import { isHookTask } from "./annotations.ts";
 import type { Run } from "./state.ts";
 
 const RUN_KEY = "lockstep.dev/hook-run";

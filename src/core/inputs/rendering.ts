@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Problem } from "../base/problem.ts";
 import { pathText } from "../base/text.ts";
-import { TASK_KINDS } from "../hooks/annotations.ts";
+import { TASK_KINDS } from "../manifest/hook-annotations.ts";
 import type { Lint, Manifest, ParsedFile, WrittenManifest } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";

@@ -1,8 +1,8 @@
 import type { Problem } from "../base/problem.ts";
-import type { Hook } from "../hooks/annotations.ts";
 import type { GeneratedField } from "../inputs/generated/generated-fields.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
+import type { Hook } from "./hook-annotations.ts";
 
 /** One file of a revision, as it is in the repository. */
 export interface SourceFile {

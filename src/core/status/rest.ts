@@ -4,7 +4,7 @@ import type {
   ObjectStatus,
   StackStatus,
 } from "../documents/status-document.ts";
-import { awaitsRestart } from "../report/awaits-restart.ts";
+import { awaitsRestart } from "../documents/status-predicates.ts";
 
 /** Reasons that no progress of a target ends: somebody has to change something. */
 const STUCK_REASONS: ReadonlySet<string> = new Set([

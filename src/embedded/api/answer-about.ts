@@ -1,12 +1,12 @@
 import type { JsonObject } from "../../core/object/json.ts";
-import type { Resource } from "../kinds/resource.ts";
-import { methodNotAllowed } from "../refusals.ts";
-import { StatusError } from "../status-error.ts";
-import type { ApiRequest } from "./api-request.ts";
-import { parseAccept } from "./choose-form.ts";
+import { methodNotAllowed } from "../base/refusals.ts";
+import { StatusError } from "../base/status-error.ts";
+import type { Resource } from "../kinds/model/resource.ts";
 import { renderHealth } from "./health.ts";
-import { type Reply, textReply } from "./reply.ts";
-import type { About } from "./target.ts";
+import type { ApiRequest } from "./http/api-request.ts";
+import { parseAccept } from "./http/choose-form.ts";
+import { type Reply, textReply } from "./http/reply.ts";
+import type { About } from "./http/target.ts";
 
 const OTHER_PATHS = [
   "/api",

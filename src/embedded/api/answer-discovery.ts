@@ -1,19 +1,19 @@
 import { createHash } from "node:crypto";
 import type { JsonObject } from "../../core/object/json.ts";
-import type { Resource } from "../kinds/resource.ts";
-import { methodNotAllowed } from "../refusals.ts";
-import type { ApiRequest } from "./api-request.ts";
-import { chooseForm, parseAccept } from "./choose-form.ts";
-import { JSON_WANTED } from "./media-types.ts";
+import { methodNotAllowed } from "../base/refusals.ts";
+import type { Resource } from "../kinds/model/resource.ts";
 import {
   renderAggregated,
   renderCoreVersions,
   renderGroup,
   renderGroups,
   renderResources,
-} from "./render-discovery.ts";
-import { jsonText, objectReply, type Reply } from "./reply.ts";
-import type { Discovery } from "./target.ts";
+} from "./discovery/render-discovery.ts";
+import type { ApiRequest } from "./http/api-request.ts";
+import { chooseForm, parseAccept } from "./http/choose-form.ts";
+import { JSON_WANTED } from "./http/media-types.ts";
+import { jsonText, objectReply, type Reply } from "./http/reply.ts";
+import type { Discovery } from "./http/target.ts";
 
 /** What discovery is made from. */
 interface Served {

@@ -1,25 +1,25 @@
 import { type JsonObject, textAt } from "../../core/object/json.ts";
-import type { World } from "../kinds/resource.ts";
-import { badRequest } from "../refusals.ts";
+import { badRequest } from "../base/refusals.ts";
+import type { World } from "../kinds/model/resource.ts";
 import { answerCall } from "../requests/answer-call.ts";
-import type { ObjectAnswer } from "../requests/object-call.ts";
-import { inVersion } from "../requests/object-place.ts";
-import { readSelection } from "../requests/read-selection.ts";
+import type { ObjectAnswer } from "../requests/call/object-call.ts";
+import { inVersion } from "../requests/call/object-place.ts";
+import { readSelection } from "../requests/read/read-selection.ts";
 import { scaleColumns } from "../tables/scale-columns.ts";
-import type { ApiRequest } from "./api-request.ts";
-import { checkContentType } from "./check-content-type.ts";
-import { chooseForm, type Form } from "./choose-form.ts";
-import type { Verb } from "./choose-verb.ts";
-import type { ProtobufDecoder } from "./decode-protobuf.ts";
-import { PROTOBUF } from "./media-types.ts";
-import { WireError } from "./proto-reader.ts";
-import { readWatchOptions } from "./read-watch-options.ts";
-import { objectReply, type Reply, textReply } from "./reply.ts";
+import type { ApiRequest } from "./http/api-request.ts";
+import { checkContentType } from "./http/check-content-type.ts";
+import { chooseForm, type Form } from "./http/choose-form.ts";
+import type { Verb } from "./http/choose-verb.ts";
+import { PROTOBUF } from "./http/media-types.ts";
+import { objectReply, type Reply, textReply } from "./http/reply.ts";
+import type { ObjectsTarget } from "./http/target.ts";
+import { warningHeaders } from "./http/warning-headers.ts";
+import type { ProtobufDecoder } from "./protobuf/decode-protobuf.ts";
+import { WireError } from "./protobuf/proto-reader.ts";
 import { readIncluded, type ShapedResource, shapeAnswer, shapeEvent } from "./shape-answer.ts";
-import type { ObjectsTarget } from "./target.ts";
-import type { ToldLines } from "./told-lines.ts";
-import { warningHeaders } from "./warning-headers.ts";
-import { startWatch, type WatchClient } from "./watch-stream.ts";
+import { readWatchOptions } from "./watch/read-watch-options.ts";
+import type { ToldLines } from "./watch/told-lines.ts";
+import { startWatch, type WatchClient } from "./watch/watch-stream.ts";
 
 /** A request about objects, with its body. */
 export interface ObjectsRequest {

@@ -1,9 +1,9 @@
-import type { ApiRequest } from "./api-request.ts";
-import { parseAccept } from "./choose-form.ts";
-import { JSON_WANTED } from "./media-types.ts";
-import type { OpenApi, OpenApiText } from "./open-api.ts";
-import { emptyReply, type Reply, textReply } from "./reply.ts";
-import type { OpenApiDocument } from "./target.ts";
+import type { OpenApi, OpenApiText } from "./discovery/open-api.ts";
+import type { ApiRequest } from "./http/api-request.ts";
+import { parseAccept } from "./http/choose-form.ts";
+import { JSON_WANTED } from "./http/media-types.ts";
+import { emptyReply, type Reply, textReply } from "./http/reply.ts";
+import type { OpenApiDocument } from "./http/target.ts";
 
 /** What is sent, and what clients ask for. */
 const PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";

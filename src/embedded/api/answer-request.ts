@@ -1,27 +1,27 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { World } from "../kinds/resource.ts";
-import { noSuchResource } from "../refusals.ts";
+import { noSuchResource } from "../base/refusals.ts";
+import { StatusError } from "../base/status-error.ts";
+import type { World } from "../kinds/model/resource.ts";
 import { deprecationOf } from "../requests/deprecation-of.ts";
-import { StatusError } from "../status-error.ts";
 import { answerAbout } from "./answer-about.ts";
 import { answerDiscovery } from "./answer-discovery.ts";
 import { answerObjects, answerWatch } from "./answer-objects.ts";
 import { answerOpenApi } from "./answer-open-api.ts";
-import { type ApiRequest, readHead } from "./api-request.ts";
-import type { Backlog } from "./backlog.ts";
-import { chooseVerb } from "./choose-verb.ts";
-import type { ProtobufDecoder } from "./decode-protobuf.ts";
-import type { OpenApi } from "./open-api.ts";
-import { Outlet } from "./outlet.ts";
+import type { OpenApi } from "./discovery/open-api.ts";
+import { type ApiRequest, readHead } from "./http/api-request.ts";
+import type { Backlog } from "./http/backlog.ts";
+import { chooseVerb } from "./http/choose-verb.ts";
+import { Outlet } from "./http/outlet.ts";
+import { readBody } from "./http/read-body.ts";
+import { refusals } from "./http/refusals.ts";
+import { isConnection, refuseConnection } from "./http/refuse-connection.ts";
+import { type Reply, refusalReply, sendReply, textReply } from "./http/reply.ts";
+import type { ObjectsTarget, Target } from "./http/target.ts";
+import { warningHeaders } from "./http/warning-headers.ts";
 import { parsePath } from "./parse-path.ts";
-import { readBody } from "./read-body.ts";
-import { refusals } from "./refusals.ts";
-import { isConnection, refuseConnection } from "./refuse-connection.ts";
-import { type Reply, refusalReply, sendReply, textReply } from "./reply.ts";
-import type { ObjectsTarget, Target } from "./target.ts";
-import type { ToldLines } from "./told-lines.ts";
-import { warningHeaders } from "./warning-headers.ts";
-import type { WatchClient } from "./watch-stream.ts";
+import type { ProtobufDecoder } from "./protobuf/decode-protobuf.ts";
+import type { ToldLines } from "./watch/told-lines.ts";
+import type { WatchClient } from "./watch/watch-stream.ts";
 
 /** What all requests share. */
 export interface RequestContext {

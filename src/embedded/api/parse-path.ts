@@ -1,6 +1,6 @@
-import type { Catalogue, Resource } from "../kinds/resource.ts";
+import type { Catalogue, Resource } from "../kinds/model/resource.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./health.ts";
-import type { Discovery, ObjectsTarget, Target } from "./target.ts";
+import type { Discovery, ObjectsTarget, Target } from "./http/target.ts";
 
 const NO_TEXT: Target = { kind: "nothing", form: "text" };
 const VERSION: Target = { kind: "about", document: { kind: "version" } };

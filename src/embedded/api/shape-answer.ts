@@ -6,11 +6,11 @@ import {
   textAt,
 } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import type { Resource } from "../kinds/resource.ts";
-import { badRequest } from "../refusals.ts";
-import { StatusError } from "../status-error.ts";
+import { badRequest } from "../base/refusals.ts";
+import { StatusError } from "../base/status-error.ts";
+import type { Resource } from "../kinds/model/resource.ts";
 import { renderTable } from "../tables/render-table.ts";
-import type { Form } from "./choose-form.ts";
+import type { Form } from "./http/choose-form.ts";
 
 type Included = "None" | "Metadata" | "Object";
 

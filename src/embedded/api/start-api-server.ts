@@ -1,16 +1,16 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
-import { EmbeddedError, type EmbeddedErrorCode } from "../embedded-error.ts";
-import type { World } from "../kinds/resource.ts";
+import { EmbeddedError, type EmbeddedErrorCode } from "../base/embedded-error.ts";
+import type { World } from "../kinds/model/resource.ts";
 import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import { answerRequest, type RequestContext } from "./answer-request.ts";
-import { openBacklog } from "./backlog.ts";
-import { ProtobufDecoder } from "./decode-protobuf.ts";
-import type { Certificate } from "./make-certificate.ts";
-import { OpenApi } from "./open-api.ts";
-import { isTooLong } from "./read-body.ts";
-import { ToldLines } from "./told-lines.ts";
+import type { Certificate } from "./credentials/make-certificate.ts";
+import { OpenApi } from "./discovery/open-api.ts";
+import { openBacklog } from "./http/backlog.ts";
+import { isTooLong } from "./http/read-body.ts";
+import { ProtobufDecoder } from "./protobuf/decode-protobuf.ts";
+import { ToldLines } from "./watch/told-lines.ts";
 
 /** What a server is started with. */
 export interface ApiServerOptions {

@@ -1,6 +1,6 @@
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import { invalidObject } from "../invalid-object.ts";
-import type { Resource } from "./resource.ts";
+import { invalidObject } from "../base/invalid-object.ts";
+import type { Resource } from "./model/resource.ts";
 
 type Answer = NonNullable<Resource["answer"]>;
 

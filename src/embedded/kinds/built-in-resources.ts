@@ -2,7 +2,7 @@ import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import { builtInColumns } from "../tables/built-in-columns.ts";
 import { answerReview } from "./answer-review.ts";
 import { chooseStrategy } from "./choose-strategy.ts";
-import type { Resource, ScalePaths } from "./resource.ts";
+import type { Resource, ScalePaths } from "./model/resource.ts";
 import { type ResourceRow, readResourceRows } from "./resource-row.ts";
 
 const WORKLOAD_SCALE: ScalePaths = {

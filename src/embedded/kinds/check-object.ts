@@ -1,28 +1,28 @@
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
-import type { Fault } from "../fault.ts";
-import { allocationFaults } from "./check-allocation.ts";
-import { autoscalerFaults } from "./check-autoscaler.ts";
-import { claimSpecFaults } from "./check-claim.ts";
+import type { Fault } from "../base/fault.ts";
+import { autoscalerFaults } from "./apps/check-autoscaler.ts";
+import {
+  daemonSetFaults,
+  deploymentFaults,
+  replicaSetFaults,
+  replicationControllerFaults,
+  statefulSetFaults,
+} from "./apps/check-workload.ts";
+import { cronJobFaults, jobFaults } from "./batch/check-job.ts";
 import {
   ingressClassFaults,
   priorityClassFaults,
   runtimeClassFaults,
   storageClassFaults,
-} from "./check-classes.ts";
-import { configMapFaults, secretFaults } from "./check-config.ts";
-import { definitionFaults } from "./check-definition.ts";
-import { endpointSliceFaults, endpointsFaults } from "./check-endpoints.ts";
-import { ingressFaults } from "./check-ingress.ts";
-import { cronJobFaults, jobFaults } from "./check-job.ts";
-import { namespaceFaults } from "./check-namespace-labels.ts";
-import { networkPolicyFaults } from "./check-network-policy.ts";
-import { podSpecFaults } from "./check-pod-spec.ts";
+} from "./cluster/check-classes.ts";
+import { configMapFaults, secretFaults } from "./cluster/check-config.ts";
+import { namespaceFaults } from "./cluster/check-namespace-labels.ts";
 import {
   clusterRoleBindingFaults,
   clusterRoleFaults,
   roleBindingFaults,
   roleFaults,
-} from "./check-rbac.ts";
+} from "./cluster/check-rbac.ts";
 import {
   apiServiceFaults,
   controllerRevisionFaults,
@@ -32,19 +32,19 @@ import {
   limitRangeFaults,
   nodeFaults,
   resourceQuotaFaults,
-} from "./check-small-kinds.ts";
-import { statusFaults } from "./check-status.ts";
-import { templateFaults } from "./check-template.ts";
-import { persistentVolumeFaults } from "./check-volume.ts";
-import { webhooksFaults } from "./check-webhooks.ts";
-import {
-  daemonSetFaults,
-  deploymentFaults,
-  replicaSetFaults,
-  replicationControllerFaults,
-  statefulSetFaults,
-} from "./check-workload.ts";
-import type { Strategy } from "./resource.ts";
+} from "./cluster/check-small-kinds.ts";
+import { statusFaults } from "./cluster/check-status.ts";
+import { definitionFaults } from "./extensions/check-definition.ts";
+import { webhooksFaults } from "./extensions/check-webhooks.ts";
+import type { Strategy } from "./model/resource.ts";
+import { allocationFaults } from "./network/check-allocation.ts";
+import { endpointSliceFaults, endpointsFaults } from "./network/check-endpoints.ts";
+import { ingressFaults } from "./network/check-ingress.ts";
+import { networkPolicyFaults } from "./network/check-network-policy.ts";
+import { podSpecFaults } from "./pods/check-pod-spec.ts";
+import { templateFaults } from "./pods/check-template.ts";
+import { claimSpecFaults } from "./storage/check-claim.ts";
+import { persistentVolumeFaults } from "./storage/check-volume.ts";
 
 type Check = Strategy["validate"];
 

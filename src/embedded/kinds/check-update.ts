@@ -1,21 +1,21 @@
 import { isJsonEqual, type Json, type JsonObject, objectAt } from "../../core/object/json.ts";
-import type { Fault } from "../fault.ts";
-import { forbidden, invalid } from "../make-fault.ts";
-import { claimUpdateFaults } from "./check-claim-update.ts";
-import { definitionUpdateFaults } from "./check-definition-update.ts";
-import { jobTaskFaults } from "./check-job.ts";
-import { jobUpdateFaults } from "./check-job-update.ts";
-import { podUpdateFaults } from "./check-pod-update.ts";
+import type { Fault } from "../base/fault.ts";
+import { forbidden, invalid } from "../base/make-fault.ts";
+import { jobTaskFaults } from "./batch/check-job.ts";
+import { jobUpdateFaults } from "./batch/check-job-update.ts";
 import {
   clusterRoleBindingFaults,
   clusterRoleFaults,
   roleBindingFaults,
   roleFaults,
-} from "./check-rbac.ts";
-import { serviceUpdateFaults } from "./check-service-update.ts";
-import { nodeFaults } from "./check-small-kinds.ts";
-import { fixed } from "./fixed-field.ts";
-import type { Strategy } from "./resource.ts";
+} from "./cluster/check-rbac.ts";
+import { nodeFaults } from "./cluster/check-small-kinds.ts";
+import { definitionUpdateFaults } from "./extensions/check-definition-update.ts";
+import type { Strategy } from "./model/resource.ts";
+import { serviceUpdateFaults } from "./network/check-service-update.ts";
+import { podUpdateFaults } from "./pods/check-pod-update.ts";
+import { claimUpdateFaults } from "./storage/check-claim-update.ts";
+import { fixed } from "./syntax/fixed-field.ts";
 
 type Check = Strategy["validateUpdate"];
 

@@ -1,15 +1,8 @@
 import type { Schema } from "../schema/schema.ts";
-import { admitClaimUpdate } from "./admit-claim-update.ts";
-import { admitPod, admitPodUpdate } from "./admit-pod.ts";
-import { allocateService, reallocateService } from "./allocate-service.ts";
-import { definitionNameFaults } from "./check-definition.ts";
-import { checkOf } from "./check-object.ts";
-import { updateCheckOf } from "./check-update.ts";
-import { claimTemplateFaults } from "./check-workload.ts";
-import { fillBuiltIn } from "./fill-built-in.ts";
-import { makeStrategy } from "./make-strategy.ts";
-import { warningsOf } from "./object-warnings.ts";
-import { prepareJob } from "./prepare-job.ts";
+import { admitClaimUpdate } from "./admission/admit-claim-update.ts";
+import { admitPod, admitPodUpdate } from "./admission/admit-pod.ts";
+import { warningsOf } from "./admission/object-warnings.ts";
+import { prepareJob } from "./admission/prepare-job.ts";
 import {
   keepGeneration,
   keepSpec,
@@ -23,8 +16,15 @@ import {
   withFinalizer,
   withFirstGeneration,
   withoutStatus,
-} from "./prepare-object.ts";
-import type { Strategy } from "./resource.ts";
+} from "./admission/prepare-object.ts";
+import { claimTemplateFaults } from "./apps/check-workload.ts";
+import { checkOf } from "./check-object.ts";
+import { updateCheckOf } from "./check-update.ts";
+import { fillBuiltIn } from "./defaults/fill-built-in.ts";
+import { definitionNameFaults } from "./extensions/check-definition.ts";
+import { makeStrategy } from "./make-strategy.ts";
+import type { Strategy } from "./model/resource.ts";
+import { allocateService, reallocateService } from "./network/allocate-service.ts";
 import type { ResourceRow } from "./resource-row.ts";
 
 type Parts = Partial<Strategy>;

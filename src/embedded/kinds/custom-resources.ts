@@ -10,7 +10,7 @@ import { schemaOfCrd } from "../schema/crd-schema.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
 import { compareVersions } from "./compare-versions.ts";
 import { customStrategy } from "./custom-strategy.ts";
-import type { Resource, ScalePaths, Subresource } from "./resource.ts";
+import type { Resource, ScalePaths, Subresource } from "./model/resource.ts";
 import { SUBRESOURCE_VERBS } from "./resource-row.ts";
 
 /** In the order in which discovery gives them for custom resources. */

@@ -1,11 +1,11 @@
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
-import { checkValues } from "../schema/check-values.ts";
-import { decodeTyped } from "../schema/decode-typed.ts";
+import { decodeTyped } from "../schema/decoding/decode-typed.ts";
 import { fillDefaults } from "../schema/default-values.ts";
 import type { Schema } from "../schema/schema.ts";
+import { checkValues } from "../schema/validation/check-values.ts";
 import { makeStrategy } from "./make-strategy.ts";
-import type { Strategy } from "./resource.ts";
-import { withinTime } from "./within-time.ts";
+import type { Strategy } from "./model/resource.ts";
+import { withinTime } from "./model/within-time.ts";
 
 /** What a CRD says about one of its versions, as far as writes care. */
 export interface CustomKind {

@@ -1,4 +1,4 @@
-import type { Strategy } from "./resource.ts";
+import type { Strategy } from "./model/resource.ts";
 
 /** A strategy that says only what is particular; the rest does nothing. */
 export function makeStrategy(parts: Partial<Strategy>): Strategy {

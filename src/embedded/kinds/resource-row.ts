@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, type JsonObject, listAt, textAt, textsAt } from "../../core/object/json.ts";
-import type { Subresource } from "./resource.ts";
+import type { Subresource } from "./model/resource.ts";
 
 /** What discovery says about one built-in kind. */
 export interface ResourceRow {

@@ -1,7 +1,7 @@
 import { apiVersionOf } from "../../core/object/object-id.ts";
-import type { Manager, Managers } from "./field-manager.ts";
-import { fitSet } from "./fit-set.ts";
+import type { Manager, Managers } from "./entries/field-manager.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
+import { fitSet } from "./values/fit-set.ts";
 
 /** The managers of an object as its kind is now, or the version of which a custom kind knows nothing any more. */
 export type Current =

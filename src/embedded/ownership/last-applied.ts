@@ -2,11 +2,11 @@ import { utf8Size } from "../../core/base/encoding.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/fields/field-set.ts";
-import { goJsonText } from "../schema/go-json-text.ts";
-import { compareValues } from "./compare-values.ts";
-import { findTypeFaults } from "./find-type-faults.ts";
-import { ownedSet } from "./owned-set.ts";
+import { goJsonText } from "../schema/scalars/go-json-text.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
+import { compareValues } from "./values/compare-values.ts";
+import { findTypeFaults } from "./values/find-type-faults.ts";
+import { ownedSet } from "./values/owned-set.ts";
 
 /** Where `kubectl apply` without `--server-side` keeps what it applied last. */
 const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";

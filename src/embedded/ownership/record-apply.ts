@@ -8,19 +8,19 @@ import {
   isEmptySet,
   unionSets,
 } from "../../core/ownership/fields/field-set.ts";
-import { StatusError } from "../status-error.ts";
-import { compareValues } from "./compare-values.ts";
-import type { Conflict } from "./conflict-error.ts";
+import { StatusError } from "../base/status-error.ts";
 import { currentManagers } from "./current-managers.ts";
-import { type Manager, type Managers, managerIdentity } from "./field-manager.ts";
-import { giveWay } from "./give-way.ts";
-import { mergeValues } from "./merge-values.ts";
+import type { Conflict } from "./entries/conflict-error.ts";
+import { type Manager, type Managers, managerIdentity } from "./entries/field-manager.ts";
+import { giveWay } from "./entries/give-way.ts";
 import { withoutNeverOwned } from "./never-owned.ts";
-import { ownedSet } from "./owned-set.ts";
-import { pruneDropped } from "./prune-dropped.ts";
 import { trackedChanges } from "./record-update.ts";
 import { type Endpoint, trackedPart } from "./tracked-part.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
+import { compareValues } from "./values/compare-values.ts";
+import { mergeValues } from "./values/merge-values.ts";
+import { ownedSet } from "./values/owned-set.ts";
+import { pruneDropped } from "./values/prune-dropped.ts";
 
 /** A configuration that somebody applies. */
 export interface ApplyRecord extends Endpoint {

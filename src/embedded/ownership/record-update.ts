@@ -1,13 +1,13 @@
 import type { JsonObject } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { isEmptySet, unionSets } from "../../core/ownership/fields/field-set.ts";
-import { type Comparison, compareValues } from "./compare-values.ts";
 import { currentManagers } from "./current-managers.ts";
-import { type Managers, managerIdentity, NOBODY } from "./field-manager.ts";
-import { giveWay } from "./give-way.ts";
-import { limitUpdaters } from "./limit-updaters.ts";
+import { type Managers, managerIdentity, NOBODY } from "./entries/field-manager.ts";
+import { giveWay } from "./entries/give-way.ts";
+import { limitUpdaters } from "./entries/limit-updaters.ts";
 import { withoutNeverOwned } from "./never-owned.ts";
 import { type Endpoint, trackedPart } from "./tracked-part.ts";
+import { type Comparison, compareValues } from "./values/compare-values.ts";
 
 /** A write by someone who does not apply. */
 export interface UpdateRecord extends Endpoint {

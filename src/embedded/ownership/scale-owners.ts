@@ -7,9 +7,9 @@ import {
 } from "../../core/ownership/fields/field-set.ts";
 import type { FieldPath } from "../../core/ownership/fields/path.ts";
 import { isKnownVersion } from "./current-managers.ts";
-import { type Manager, type Managers, managerIdentity } from "./field-manager.ts";
-import { fieldPathOf } from "./field-path-of.ts";
+import { type Manager, type Managers, managerIdentity } from "./entries/field-manager.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
+import { fieldPathOf } from "./values/field-path-of.ts";
 
 const SCALE_VERSION = "autoscaling/v1";
 const IN_SCALE = fieldPathOf("spec", "replicas");

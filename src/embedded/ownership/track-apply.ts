@@ -1,19 +1,19 @@
 import { type JsonObject, textAt, valueAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, isEmptySet } from "../../core/ownership/fields/field-set.ts";
-import { badRequest } from "../refusals.ts";
-import { StatusError } from "../status-error.ts";
-import { type Conflict, conflictError } from "./conflict-error.ts";
-import type { Managers } from "./field-manager.ts";
-import { findTypeFaults } from "./find-type-faults.ts";
+import { badRequest } from "../base/refusals.ts";
+import { StatusError } from "../base/status-error.ts";
+import { type Conflict, conflictError } from "./entries/conflict-error.ts";
+import type { Managers } from "./entries/field-manager.ts";
+import { managersOf } from "./entries/read-managers.ts";
+import { UNKNOWN_MANAGER } from "./entries/unknown-manager.ts";
+import { withManagers } from "./entries/with-managers.ts";
 import { KUBECTL_APPLIER, keepLastApplied, lastAppliedSet } from "./last-applied.ts";
-import { managersOf } from "./read-managers.ts";
 import { recordApply } from "./record-apply.ts";
 import { recordUpdate } from "./record-update.ts";
 import { trackScaleApply } from "./track-scale.ts";
 import type { Endpoint } from "./tracked-part.ts";
-import { UNKNOWN_MANAGER } from "./unknown-manager.ts";
-import { withManagers } from "./with-managers.ts";
+import { findTypeFaults } from "./values/find-type-faults.ts";
 import { zeroObject } from "./zero-object.ts";
 
 interface Apply extends Endpoint {

@@ -5,18 +5,18 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
+import { StatusError } from "../base/status-error.ts";
 import { makeSchema } from "../schema/make-schema.ts";
-import { StatusError } from "../status-error.ts";
-import { conflictError } from "./conflict-error.ts";
-import { type Managers, NOBODY } from "./field-manager.ts";
-import { managersOf } from "./read-managers.ts";
+import { conflictError } from "./entries/conflict-error.ts";
+import { type Managers, NOBODY } from "./entries/field-manager.ts";
+import { managersOf } from "./entries/read-managers.ts";
+import { UNKNOWN_MANAGER } from "./entries/unknown-manager.ts";
+import { withManagers } from "./entries/with-managers.ts";
 import { recordApply } from "./record-apply.ts";
 import { recordUpdate } from "./record-update.ts";
 import { ownersAfterScale, scaleOwners } from "./scale-owners.ts";
 import type { Endpoint } from "./tracked-part.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
-import { UNKNOWN_MANAGER } from "./unknown-manager.ts";
-import { withManagers } from "./with-managers.ts";
 import { withReplicas } from "./with-replicas.ts";
 
 interface ScaleWrite extends Endpoint {

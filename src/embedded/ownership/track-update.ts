@@ -5,13 +5,13 @@ import {
   type JsonObject,
   valueAt,
 } from "../../core/object/json.ts";
-import { type Managers, NOBODY } from "./field-manager.ts";
-import { managersOf, readManagers } from "./read-managers.ts";
+import { type Managers, NOBODY } from "./entries/field-manager.ts";
+import { managersOf, readManagers } from "./entries/read-managers.ts";
+import { withManagers } from "./entries/with-managers.ts";
 import { recordUpdate } from "./record-update.ts";
 import { trackScaleUpdate } from "./track-scale.ts";
 import type { Endpoint } from "./tracked-part.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
-import { withManagers } from "./with-managers.ts";
 import { zeroObject } from "./zero-object.ts";
 
 interface Update extends Endpoint {

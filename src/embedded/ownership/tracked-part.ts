@@ -1,7 +1,7 @@
 import { EMPTY_SET, type FieldSet, fieldSetOf } from "../../core/ownership/fields/field-set.ts";
-import { excludePaths } from "./exclude-paths.ts";
-import { fieldPathOf } from "./field-path-of.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
+import { excludePaths } from "./values/exclude-paths.ts";
+import { fieldPathOf } from "./values/field-path-of.ts";
 
 /** Which endpoint of a kind a request came through. */
 export interface Endpoint {

@@ -1,17 +1,17 @@
-import type { World } from "../kinds/resource.ts";
-import { sharingTime } from "../kinds/within-time.ts";
-import { methodNotAllowed } from "../refusals.ts";
-import { answerPatch } from "./answer-patch.ts";
+import { methodNotAllowed } from "../base/refusals.ts";
+import type { World } from "../kinds/model/resource.ts";
+import { sharingTime } from "../kinds/model/within-time.ts";
 import { answerSubresource } from "./answer-subresource.ts";
-import { carryWarnings } from "./carry-warnings.ts";
-import { createObject } from "./create-object.ts";
-import { deleteCollection } from "./delete-collection.ts";
-import { deleteObject } from "./delete-object.ts";
+import { carryWarnings } from "./call/carry-warnings.ts";
+import type { ObjectAnswer, ObjectCall } from "./call/object-call.ts";
+import { deleteCollection } from "./delete/delete-collection.ts";
+import { deleteObject } from "./delete/delete-object.ts";
 import { deprecationOf } from "./deprecation-of.ts";
-import { listObjects } from "./list-objects.ts";
-import type { ObjectAnswer, ObjectCall } from "./object-call.ts";
-import { readObject } from "./read-object.ts";
-import { updateObject } from "./update-object.ts";
+import { answerPatch } from "./patch/answer-patch.ts";
+import { listObjects } from "./read/list-objects.ts";
+import { readObject } from "./read/read-object.ts";
+import { createObject } from "./write/create-object.ts";
+import { updateObject } from "./write/update-object.ts";
 
 /**
  * Carries out one request about objects as kube-apiserver 1.34 does it. Synchronous: what the answer says is in the store

@@ -1,15 +1,15 @@
-import type { Subresource, World } from "../kinds/resource.ts";
-import { methodNotAllowed, noSuchResource, notFound } from "../refusals.ts";
-import { answerPatch } from "./answer-patch.ts";
-import { answerScale } from "./answer-scale.ts";
-import { bindPod } from "./bind-pod.ts";
-import { evictPod } from "./evict-pod.ts";
-import { finalizeNamespace } from "./finalize-namespace.ts";
-import type { ObjectAnswer, ObjectCall } from "./object-call.ts";
-import { requireLive } from "./object-place.ts";
-import { readObject } from "./read-object.ts";
-import { requestToken } from "./request-token.ts";
-import { updateObject } from "./update-object.ts";
+import { methodNotAllowed, noSuchResource, notFound } from "../base/refusals.ts";
+import type { Subresource, World } from "../kinds/model/resource.ts";
+import type { ObjectAnswer, ObjectCall } from "./call/object-call.ts";
+import { requireLive } from "./call/object-place.ts";
+import { answerPatch } from "./patch/answer-patch.ts";
+import { readObject } from "./read/read-object.ts";
+import { answerScale } from "./subresources/answer-scale.ts";
+import { bindPod } from "./subresources/bind-pod.ts";
+import { evictPod } from "./subresources/evict-pod.ts";
+import { finalizeNamespace } from "./subresources/finalize-namespace.ts";
+import { requestToken } from "./subresources/request-token.ts";
+import { updateObject } from "./write/update-object.ts";
 
 type Answer = (call: ObjectCall, world: World) => ObjectAnswer;
 

@@ -1,4 +1,4 @@
-import type { Resource } from "../kinds/resource.ts";
+import type { Resource } from "../kinds/model/resource.ts";
 
 /** Built-in kinds that are to be used no more, by group, version and kind. */
 const DEPRECATED: ReadonlyMap<string, string> = new Map([

@@ -1,5 +1,5 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
-import { StatusError } from "../status-error.ts";
+import { StatusError } from "../base/status-error.ts";
 
 /** Says of a token which layout it has. */
 const TOKEN_VERSION = "meta.k8s.io/v1";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { closeSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isJsonObject, numberAt, textAt } from "../../core/object/json.ts";
-import { EmbeddedError } from "../embedded-error.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
 import { noFile } from "./not-writable.ts";
 import { processBirth } from "./process-birth.ts";
 import { readRegularFile } from "./read-regular-file.ts";

@@ -1,4 +1,4 @@
-import { EmbeddedError } from "../embedded-error.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
 import { systemCode } from "./system-code.ts";
 
 /** What the system says when a place is not ours to write. */

@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../core/object/json.ts";
-import { EmbeddedError } from "../embedded-error.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
 import type { Place } from "./object-store.ts";
 import { decodeStateLine } from "./state-line.ts";
 import { STATE_FORMAT, STATE_VERSION } from "./state-record.ts";

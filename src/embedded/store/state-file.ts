@@ -9,8 +9,8 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { EmbeddedError } from "../embedded-error.ts";
-import { StatusError } from "../status-error.ts";
+import { EmbeddedError } from "../base/embedded-error.ts";
+import { StatusError } from "../base/status-error.ts";
 import { lockFolder } from "./lock-folder.ts";
 import { notWritable } from "./not-writable.ts";
 import { readRegularFile } from "./read-regular-file.ts";

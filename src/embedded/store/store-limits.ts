@@ -1,5 +1,5 @@
-import { tooLargeToStore } from "../refusals.ts";
-import { StatusError } from "../status-error.ts";
+import { tooLargeToStore } from "../base/refusals.ts";
+import { StatusError } from "../base/status-error.ts";
 import type { HistoryLimits } from "./change-history.ts";
 
 /** How much a store takes. */

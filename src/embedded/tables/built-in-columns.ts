@@ -1,8 +1,8 @@
+import type { Column } from "./cells/column.ts";
+import { column, NAME_COLUMN, textCell } from "./cells/make-column.ts";
 import { CLUSTER_COLUMNS } from "./cluster-columns.ts";
-import type { Column } from "./column.ts";
 import { CONFIG_COLUMNS } from "./config-columns.ts";
 import { EVENT_COLUMNS } from "./event-columns.ts";
-import { column, NAME_COLUMN, textCell } from "./make-column.ts";
 import { NETWORK_COLUMNS } from "./network-columns.ts";
 import { POD_COLUMNS } from "./pod-columns.ts";
 import { STORAGE_COLUMNS } from "./storage-columns.ts";

@@ -1,6 +1,6 @@
 import { compareText } from "../../core/base/text.ts";
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
+import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
   column,
@@ -11,7 +11,7 @@ import {
   NAME_COLUMN,
   textCell,
   wideColumn,
-} from "./make-column.ts";
+} from "./cells/make-column.ts";
 
 const ROLE_PREFIX = "node-role.kubernetes.io/";
 const ROLE_LABEL = "kubernetes.io/role";

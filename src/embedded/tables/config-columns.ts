@@ -7,7 +7,7 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
+import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
   column,
@@ -15,7 +15,7 @@ import {
   scalarText,
   textCell,
   wideColumn,
-} from "./make-column.ts";
+} from "./cells/make-column.ts";
 
 /** Of kinds that hold settings and rights, by `Kind` or `Kind.group`. */
 export const CONFIG_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([

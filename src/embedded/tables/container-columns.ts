@@ -1,6 +1,6 @@
 import { listAt, textAt } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
-import { wideColumn } from "./make-column.ts";
+import type { Column } from "./cells/column.ts";
+import { wideColumn } from "./cells/make-column.ts";
 
 /** The columns `Containers` and `Images` of a kind whose pod spec lies at a path. */
 export function containerColumns(...steps: readonly string[]): readonly Column[] {

@@ -8,8 +8,8 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
-import { labelsText, selectorText } from "./labels-text.ts";
+import type { Column } from "./cells/column.ts";
+import { labelsText, selectorText } from "./cells/labels-text.ts";
 import {
   AGE_COLUMN,
   column,
@@ -18,7 +18,7 @@ import {
   someOf,
   textCell,
   wideColumn,
-} from "./make-column.ts";
+} from "./cells/make-column.ts";
 
 /** How many addresses, ports and hosts are shown. */
 const SHOWN_MAX = 3;

@@ -1,7 +1,13 @@
 import { type JsonObject, listAt, textAt } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
-import { ageSince } from "./human-duration.ts";
-import { AGE_COLUMN, column, isConditionTrue, NAME_COLUMN, wideColumn } from "./make-column.ts";
+import type { Column } from "./cells/column.ts";
+import { ageSince } from "./cells/human-duration.ts";
+import {
+  AGE_COLUMN,
+  column,
+  isConditionTrue,
+  NAME_COLUMN,
+  wideColumn,
+} from "./cells/make-column.ts";
 import { podSummary } from "./pod-status.ts";
 
 /** Of `kubectl get pods`. */

@@ -7,7 +7,7 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import { isConditionTrue } from "./make-column.ts";
+import { isConditionTrue } from "./cells/make-column.ts";
 
 /** What `kubectl get pods` says of one pod. */
 export interface PodSummary {

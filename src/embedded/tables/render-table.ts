@@ -1,5 +1,5 @@
 import { type Json, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
+import type { Column } from "./cells/column.ts";
 
 /** A kind as its tables show it. */
 interface ShownKind {

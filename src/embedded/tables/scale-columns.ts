@@ -1,4 +1,4 @@
-import type { Column } from "./column.ts";
+import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
   ageCell,
@@ -7,7 +7,7 @@ import {
   countColumn,
   NAME_COLUMN,
   textCell,
-} from "./make-column.ts";
+} from "./cells/make-column.ts";
 
 const COUNTS = [
   countColumn("Desired", countCell("spec", "replicas")),

@@ -6,7 +6,7 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
+import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
   column,
@@ -15,7 +15,7 @@ import {
   scalarText,
   textCell,
   wideColumn,
-} from "./make-column.ts";
+} from "./cells/make-column.ts";
 
 /** In the order in which they are shown. */
 const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[] = [

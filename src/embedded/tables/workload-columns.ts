@@ -6,10 +6,9 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./column.ts";
-import { containerColumns, containersCell } from "./container-columns.ts";
-import { ageSince, humanDuration } from "./human-duration.ts";
-import { labelsText, selectorText } from "./labels-text.ts";
+import type { Column } from "./cells/column.ts";
+import { ageSince, humanDuration } from "./cells/human-duration.ts";
+import { labelsText, selectorText } from "./cells/labels-text.ts";
 import {
   AGE_COLUMN,
   column,
@@ -20,8 +19,9 @@ import {
   scalarText,
   textCell,
   wideColumn,
-} from "./make-column.ts";
-import { metricsText } from "./metrics-text.ts";
+} from "./cells/make-column.ts";
+import { metricsText } from "./cells/metrics-text.ts";
+import { containerColumns, containersCell } from "./container-columns.ts";
 
 const POD_SPEC = ["spec", "template", "spec"];
 

@@ -1,16 +1,19 @@
 import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { idOf, isTerminating, labelOf } from "../../../src/core/object/live-object.ts";
-import { executeWrite, type ObjectWrite } from "../../../src/embedded/controllers/execute-write.ts";
-import type { Pace } from "../../../src/embedded/controllers/pace.ts";
-import { isReady } from "../../../src/embedded/controllers/pod-facts.ts";
-import { resourceOf } from "../../../src/embedded/controllers/resource-of.ts";
+import { isReady } from "../../../src/embedded/controllers/pods/pod-facts.ts";
+import {
+  executeWrite,
+  type ObjectWrite,
+} from "../../../src/embedded/controllers/runtime/execute-write.ts";
+import type { Pace } from "../../../src/embedded/controllers/runtime/pace.ts";
+import { resourceOf } from "../../../src/embedded/controllers/runtime/resource-of.ts";
 import {
   type ControllerOptions,
   startControllers,
 } from "../../../src/embedded/controllers/start-controllers.ts";
-import { PODS } from "../../../src/embedded/kinds/collections.ts";
+import { PODS } from "../../../src/embedded/kinds/model/collections.ts";
+import type { World } from "../../../src/embedded/kinds/model/resource.ts";
 import { openCatalogue } from "../../../src/embedded/kinds/open-catalogue.ts";
-import type { World } from "../../../src/embedded/kinds/resource.ts";
 import { answerCall } from "../../../src/embedded/requests/answer-call.ts";
 import type { Change, Collection, ObjectStore } from "../../../src/embedded/store/object-store.ts";
 import { openStore } from "../../../src/embedded/store/open-store.ts";

@@ -1,8 +1,8 @@
 import { type JsonObject, listAt, objectAt } from "../../../src/core/object/json.ts";
+import { StatusError } from "../../../src/embedded/base/status-error.ts";
 import { trackApply } from "../../../src/embedded/ownership/track-apply.ts";
 import { trackUpdate } from "../../../src/embedded/ownership/track-update.ts";
 import type { TrackedResource } from "../../../src/embedded/ownership/tracked-resource.ts";
-import { StatusError } from "../../../src/embedded/status-error.ts";
 
 /** One write of a history. Its time in seconds is its place in it, from 1. */
 export interface Write {

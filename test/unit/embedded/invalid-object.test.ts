@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Fault } from "../../../src/embedded/fault.ts";
-import { faultText, invalidObject } from "../../../src/embedded/invalid-object.ts";
+import type { Fault } from "../../../src/embedded/base/fault.ts";
+import { faultText, invalidObject } from "../../../src/embedded/base/invalid-object.ts";
 
 const detail = "so it is";
 

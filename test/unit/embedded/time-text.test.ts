@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { timeOf, timeText } from "../../../src/embedded/time-text.ts";
+import { timeOf, timeText } from "../../../src/embedded/base/time-text.ts";
 
 test.each([
   ["whole seconds", 1_767_225_600_000, "2026-01-01T00:00:00Z"],

@@ -1,7 +1,6 @@
 import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
 import { pathText, quoted } from "../../base/text.ts";
-import { eventsOf, findExclusion } from "../../hooks/annotations.ts";
 import { substitute, type Variables } from "../../inputs/variables/substitution.ts";
 import {
   isJsonList,
@@ -14,6 +13,7 @@ import {
 } from "../../object/json.ts";
 import { groupOf } from "../../object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
+import { eventsOf, findExclusion } from "../hook-annotations.ts";
 import type { Lint, WrittenManifest } from "../manifest.ts";
 import type { TextPlace } from "../yaml/document.ts";
 import { stripManifest } from "./normalization.ts";

@@ -1,8 +1,8 @@
 import { type Edge, mergeEdges, pairOf } from "../../graph/model/edge.ts";
-import type { Hook } from "../../hooks/annotations.ts";
 import { findHookEdges, type HookOrder } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
 import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
+import type { Hook } from "../../manifest/hook-annotations.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { assessHealth } from "../../rollout/health/health.ts";

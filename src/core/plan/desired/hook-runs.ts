@@ -1,6 +1,6 @@
-import { eventsOf, type Hook, type Occasion } from "../../hooks/annotations.ts";
 import { type HookState, hasFailed, parseHookState, type Run } from "../../hooks/state.ts";
 import { isOfRun, statusOf } from "../../hooks/task.ts";
+import { eventsOf, type Hook, type Occasion } from "../../manifest/hook-annotations.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText } from "../../object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";

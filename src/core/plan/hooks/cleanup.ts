@@ -1,5 +1,5 @@
-import { isHookTask } from "../../hooks/annotations.ts";
 import { cannotStart, statusOf } from "../../hooks/task.ts";
+import { isHookTask } from "../../manifest/hook-annotations.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";

@@ -1,6 +1,6 @@
 import { stackObjectName } from "../../base/stack-object-name.ts";
-import { type Hook, isHookTask } from "../../hooks/annotations.ts";
 import { RETRY_KEY } from "../../hooks/state.ts";
+import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { decideObject, findBackOff } from "../apply/object-decision.ts";

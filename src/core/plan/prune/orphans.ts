@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { compareText } from "../../base/text.ts";
-import { isHookTask } from "../../hooks/annotations.ts";
+import { isHookTask } from "../../manifest/hook-annotations.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
   annotationOf,

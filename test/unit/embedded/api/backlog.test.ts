@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { type Backlog, type Laggard, openBacklog } from "../../../../src/embedded/api/backlog.ts";
+import {
+  type Backlog,
+  type Laggard,
+  openBacklog,
+} from "../../../../src/embedded/api/http/backlog.ts";
 
 const MIB = 1024 * 1024;
 

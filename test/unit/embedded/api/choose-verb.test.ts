@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { chooseVerb } from "../../../../src/embedded/api/choose-verb.ts";
+import { chooseVerb } from "../../../../src/embedded/api/http/choose-verb.ts";
 import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { endsWatch } from "../../../../src/embedded/api/ends-watch.ts";
-import { CRDS } from "../../../../src/embedded/kinds/collections.ts";
-import type { Resource } from "../../../../src/embedded/kinds/resource.ts";
+import { endsWatch } from "../../../../src/embedded/api/watch/ends-watch.ts";
+import { CRDS } from "../../../../src/embedded/kinds/model/collections.ts";
+import type { Resource } from "../../../../src/embedded/kinds/model/resource.ts";
 import type { Change } from "../../../../src/embedded/store/object-store.ts";
 import { openWorld } from "../requests/open-world.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import type { Target } from "../../../../src/embedded/api/http/target.ts";
 import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
-import type { Target } from "../../../../src/embedded/api/target.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { readWatchOptions } from "../../../../src/embedded/api/read-watch-options.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
+import { readWatchOptions } from "../../../../src/embedded/api/watch/read-watch-options.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 
 const LIST = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
 const NEVER = "sendInitialEvents=false&resourceVersionMatch=NotOlderThan";

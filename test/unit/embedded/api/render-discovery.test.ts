@@ -5,7 +5,7 @@ import {
   renderGroup,
   renderGroups,
   renderResources,
-} from "../../../../src/embedded/api/render-discovery.ts";
+} from "../../../../src/embedded/api/discovery/render-discovery.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/object/json.ts";
-import { eventOf } from "../../../../src/embedded/api/watch-events.ts";
+import { eventOf } from "../../../../src/embedded/api/watch/watch-events.ts";
 import type { Change } from "../../../../src/embedded/store/object-store.ts";
 
 const IN = { app: "x" };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EVENTS } from "../../../../src/embedded/kinds/collections.ts";
+import { EVENTS } from "../../../../src/embedded/kinds/model/collections.ts";
 import {
   type ControllerWorld,
   openControllerWorld,

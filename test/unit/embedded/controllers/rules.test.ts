@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { parseCronSchedule } from "../../../../src/embedded/controllers/cron-schedule.ts";
-import type { ReplicaSets } from "../../../../src/embedded/controllers/deployment-revisions.ts";
+import { timeText } from "../../../../src/embedded/base/time-text.ts";
+import type { ReplicaSets } from "../../../../src/embedded/controllers/apps/deployment-revisions.ts";
 import {
   currentReplicas,
   oldScalings,
-} from "../../../../src/embedded/controllers/deployment-scaling.ts";
-import { deploymentSpecOf } from "../../../../src/embedded/controllers/deployment-spec.ts";
-import { imageVerdict } from "../../../../src/embedded/controllers/image-verdict.ts";
-import { backOffAfter } from "../../../../src/embedded/controllers/pace.ts";
-import { inScaleDownOrder } from "../../../../src/embedded/controllers/scale-down-order.ts";
-import { templateHash } from "../../../../src/embedded/controllers/template-hash.ts";
-import { timeText } from "../../../../src/embedded/time-text.ts";
+} from "../../../../src/embedded/controllers/apps/deployment-scaling.ts";
+import { deploymentSpecOf } from "../../../../src/embedded/controllers/apps/deployment-spec.ts";
+import { parseCronSchedule } from "../../../../src/embedded/controllers/batch/cron-schedule.ts";
+import { imageVerdict } from "../../../../src/embedded/controllers/kubelet/image-verdict.ts";
+import { inScaleDownOrder } from "../../../../src/embedded/controllers/pods/scale-down-order.ts";
+import { templateHash } from "../../../../src/embedded/controllers/pods/template-hash.ts";
+import { backOffAfter } from "../../../../src/embedded/controllers/runtime/pace.ts";
 
 test.each([
   { replicas: 4, rolling: { maxSurge: "25%", maxUnavailable: "25%" }, outcome: [1, 1] },

@@ -6,7 +6,7 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/object/json.ts";
-import { ENDPOINT_SLICES, ENDPOINTS } from "../../../../src/embedded/kinds/collections.ts";
+import { ENDPOINT_SLICES, ENDPOINTS } from "../../../../src/embedded/kinds/model/collections.ts";
 import {
   type ControllerWorld,
   openControllerWorld,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
-import { VOLUMES } from "../../../../src/embedded/kinds/collections.ts";
+import { VOLUMES } from "../../../../src/embedded/kinds/model/collections.ts";
 import { openControllerWorld } from "../../../support/embedded/controller-world.ts";
 import { pod } from "../../../support/manifests/workload-manifests.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { customStrategy } from "../../../../src/embedded/kinds/custom-strategy.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
 import { openWorld } from "../requests/open-world.ts";
 
 /** Shorter than the real one, for what takes as long as it may. */

@@ -5,12 +5,12 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import type { Fault } from "../../../../src/embedded/fault.ts";
-import { faultText } from "../../../../src/embedded/invalid-object.ts";
+import type { Fault } from "../../../../src/embedded/base/fault.ts";
+import { faultText } from "../../../../src/embedded/base/invalid-object.ts";
+import type { Resource, World } from "../../../../src/embedded/kinds/model/resource.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import type { Resource, World } from "../../../../src/embedded/kinds/resource.ts";
-import { checkMetadata } from "../../../../src/embedded/requests/check-metadata.ts";
-import { decodeObject } from "../../../../src/embedded/schema/decode-object.ts";
+import { checkMetadata } from "../../../../src/embedded/requests/metadata/check-metadata.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 
 /** A world without controllers whose clock stands still and whose random texts count up. */

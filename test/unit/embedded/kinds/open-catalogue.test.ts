@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { Catalogue, Resource } from "../../../../src/embedded/kinds/model/resource.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import type { Catalogue, Resource } from "../../../../src/embedded/kinds/resource.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 
 const CRDS = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions", namespace: "" };

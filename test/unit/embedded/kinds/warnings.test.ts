@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/object/json.ts";
-import { podWarnings } from "../../../../src/embedded/kinds/pod-warnings.ts";
+import { podWarnings } from "../../../../src/embedded/kinds/admission/pod-warnings.ts";
 import { prepared, warningsOfWrite, write } from "./kind-bench.ts";
 
 const TWICE = { name: "a", image: "a", env: [{ name: "A" }, { name: "B" }, { name: "A" }] };

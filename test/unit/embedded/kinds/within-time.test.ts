@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sharingTime, withinTime } from "../../../../src/embedded/kinds/within-time.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
+import { sharingTime, withinTime } from "../../../../src/embedded/kinds/model/within-time.ts";
 
 /** What never ends by itself within the time that it is given. */
 function endless(): never {

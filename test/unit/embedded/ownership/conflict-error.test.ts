@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Json } from "../../../../src/core/object/json.ts";
-import type { StatusError } from "../../../../src/embedded/status-error.ts";
+import type { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { causesOf, playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
 import { WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 

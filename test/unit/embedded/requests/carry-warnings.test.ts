@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { carryWarnings } from "../../../../src/embedded/requests/carry-warnings.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
+import { carryWarnings } from "../../../../src/embedded/requests/call/carry-warnings.ts";
 import { askWorld } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import type { World } from "../../../../src/embedded/kinds/resource.ts";
+import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
 import { askWorld } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 

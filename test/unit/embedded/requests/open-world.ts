@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, textAt } from "../../../../src/core/object/json.ts";
+import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import type { World } from "../../../../src/embedded/kinds/resource.ts";
 import { openStore } from "../../../../src/embedded/store/open-store.ts";
 
 const CRDS = new URL("talk-crds.json", import.meta.url);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { parseYamlBody } from "../../../../src/embedded/requests/parse-body.ts";
-import { StatusError } from "../../../../src/embedded/status-error.ts";
+import { StatusError } from "../../../../src/embedded/base/status-error.ts";
+import { parseYamlBody } from "../../../../src/embedded/requests/body/parse-body.ts";
 
 /** `2 keys, repeats: …`, or what is wrong. */
 function brief(text: string): string {

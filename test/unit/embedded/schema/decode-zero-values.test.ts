@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { decodeObject } from "../../../../src/embedded/schema/decode-object.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
 import { makeSchema } from "../../../../src/embedded/schema/make-schema.ts";
 import type { Schema } from "../../../../src/embedded/schema/schema.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Json } from "../../../../src/core/object/json.ts";
-import { goSyntax, goText, goTypeName } from "../../../../src/embedded/schema/go-text.ts";
+import { goSyntax, goText, goTypeName } from "../../../../src/embedded/schema/scalars/go-text.ts";
 
 // As fmt prints what encoding/json of Kubernetes decodes.
 test.each<[Json, string]>([

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { serverOrder } from "../../../../src/embedded/schema/server-order.ts";
+import { serverOrder } from "../../../../src/embedded/schema/strategic-merge/server-order.ts";
 
 function named(names: string): readonly { name: string }[] {
   return names === "" ? [] : names.split(" ").map((name) => ({ name }));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { statusOf } from "../../../../src/embedded/status-error.ts";
+import { statusOf } from "../../../../src/embedded/base/status-error.ts";
 import {
   decodeContinueToken,
   encodeContinueToken,

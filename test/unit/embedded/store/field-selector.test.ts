@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { FieldOwner } from "../../../../src/embedded/store/field-labels.ts";
+import type { FieldOwner } from "../../../../src/embedded/store/selectors/field-labels.ts";
 import {
   matchesFields,
   parseFieldSelector,
-} from "../../../../src/embedded/store/field-selector.ts";
+} from "../../../../src/embedded/store/selectors/field-selector.ts";
 
 function owner(name: string): FieldOwner {
   const [kind = "", ...group] = name.split(".");

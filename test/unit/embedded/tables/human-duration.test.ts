@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ageSince, humanDuration } from "../../../../src/embedded/tables/human-duration.ts";
+import { ageSince, humanDuration } from "../../../../src/embedded/tables/cells/human-duration.ts";
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
