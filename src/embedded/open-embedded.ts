@@ -41,16 +41,13 @@ export async function openEmbedded(place: EmbeddedPlace): Promise<OpenEmbedded> 
   const kubeconfig = join(place.workDir, "kubeconfig");
   for (const deadline = Date.now() + JOIN_MS_MAX; ; ) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- one try after the other
       return await startOwn(place, kubeconfig);
     } catch (error) {
       const isShared = error instanceof EmbeddedError && error.code === "in-use";
       if (!isShared) throw error;
-      // oxlint-disable-next-line no-await-in-loop -- as above
       if (await answers(kubeconfig)) return { kubeconfig, isOwn: false, close: async () => {} };
       if (Date.now() > deadline) throw error;
     }
-    // oxlint-disable-next-line no-await-in-loop -- the wait between two tries
     await delay(JOIN_POLL_MS);
   }
 }

@@ -23,7 +23,6 @@ describe("names and values that would like to be markup", () => {
     seen.show(hostilePage());
     await expect.poll(async () => seen.page.locator(".stack").count()).toBe(8);
     for (const summary of await seen.page.locator("summary").all()) {
-      // oxlint-disable-next-line no-await-in-loop -- each is opened, as a curious person would
       await summary.click();
     }
     expect(await seen.page.evaluate(FOUND)).toEqual({

@@ -17,9 +17,7 @@ describe("the page by keyboard", () => {
     const seen = await seePage(browser, heldPage());
     const walked: string[] = [];
     for (let step = 0; step < 30; step += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one key after another
       await seen.page.keyboard.press("Tab");
-      // oxlint-disable-next-line no-await-in-loop -- see above
       const focused = String(await seen.page.evaluate(FOCUSED));
       walked.push(focused);
       if (focused.startsWith("status.json")) break;
@@ -107,7 +105,6 @@ describe("the page by keyboard", () => {
 
 async function press(page: Page, key: string, times: number): Promise<void> {
   for (let step = 0; step < times; step += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one key after another
     await page.keyboard.press(key);
   }
 }

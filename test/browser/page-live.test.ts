@@ -139,11 +139,8 @@ describe("the page, while things change", () => {
     const states = [inSyncPage(), driftPage(), stalledPage(), emptyPage(), fightPage(), heldPage()];
     for (const state of states) {
       seen.show(state);
-      // oxlint-disable-next-line no-await-in-loop -- one state after another is the test
       const fresh = await seePage(browser, state, { javaScriptEnabled: false });
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await expect.poll(async () => outline(seen.page)).toEqual(await outline(fresh.page));
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await fresh.close();
     }
     expect(seen.complaints).toEqual([]);

@@ -59,19 +59,13 @@ describeReal("The commands on a cluster", () => {
       },
     ];
     for (const { files, written } of rounds) {
-      // oxlint-disable-next-line no-await-in-loop -- one commit after the other
       await place.commit(files);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const mark = await auditMark();
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const plan = await run("plan --output json");
       const { user } = place;
-      // oxlint-disable-next-line no-await-in-loop -- as above
       expect(await auditSince(mark, { user: user.name, isWrite: true })).toEqual([]);
       expect(plannedIn(plan.stdout)).toEqual(written);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       expect(await run("sync")).toMatchObject({ code: 0 });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       expect(await writtenSince(mark)).toEqual(written);
     }
     const converged = await run("plan");
@@ -83,7 +77,6 @@ describeReal("The commands on a cluster", () => {
     await place.commit(manifestFiles(COLOURS, DB, WEB));
     expect(await run("sync")).toMatchObject({ code: 0 });
     for (const command of ["sync", "sync --one-pass", "plan", "status"]) {
-      // oxlint-disable-next-line no-await-in-loop -- a Lease is held by one at a time
       const { code, stdout, stderr } = await run(`${command} --output json`);
       expect({ command, code, stack: stackIn(stdout) }).toMatchObject({
         command,
@@ -130,7 +123,6 @@ describeReal("The commands on a cluster", () => {
       ],
     ];
     for (const [command, code, words] of said) {
-      // oxlint-disable-next-line no-await-in-loop -- what one writes the next reads
       const result = await run(command);
       expect({ command, ...result }).toMatchObject({ command, code });
       expect(result.stdout).toMatch(words);

@@ -144,7 +144,6 @@ async function writeOnAndOn(
     const body = JSON.stringify({ metadata: { name }, data: { text: name.repeat(100) } });
     const headers = { "content-type": "application/json" };
     try {
-      // oxlint-disable-next-line no-await-in-loop -- a writer waits for its acknowledgement
       const answer = await askCluster(address, { path: MAPS, method: "POST", headers, body });
       if (answer.status !== 201) return;
       acknowledged.set(name, versionOf(JSON.parse(answer.body)));

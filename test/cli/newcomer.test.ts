@@ -146,7 +146,6 @@ function essenceOf(object: JsonObject): JsonObject {
 async function raiseElastic({ repository }: Newcomer): Promise<void> {
   for (const file of ["elasticsearch", "kibana", "apm-server"]) {
     const path = join(repository, "elastic", `${file}.yaml`);
-    // oxlint-disable-next-line no-await-in-loop -- three small files
     await writeFile(path, (await readFile(path, "utf8")).replace("8.19.2", "9.1.0"));
   }
   await git(repository, ["commit", "-qam", "Elastic 9.1.0"]);

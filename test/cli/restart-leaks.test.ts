@@ -75,9 +75,7 @@ describeReal("what the agent tells of Secrets that restart workloads", () => {
 
     // Changed, drifting, refused, and under a newer key.
     for (const what of ["second", "third"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await change(place, planted.secret("live", what));
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await untilRestarted(place, what === "second" ? 1 : 2);
     }
     await drift(place, {

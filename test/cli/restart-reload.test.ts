@@ -105,7 +105,6 @@ describeReal("a configuration of restarts that changes while some are due", () =
         (each) => textAt(each, "type") !== "Ready",
       );
       const conditions = [...others, { type: "Ready", status: "True" }];
-      // oxlint-disable-next-line no-await-in-loop -- two
       await admin().patch(
         { apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) },
         { merge: { status: { conditions } } },

@@ -106,13 +106,11 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     for (let round = 0; round < 12; round += 1) {
       // Another field each time: no fight.
       const cloud = `cloud-${round}`;
-      // oxlint-disable-next-line no-await-in-loop -- each edit makes passes of its own
       await admin().patch(
         targetIn(place.namespace, SKY),
         { merge: { data: { [cloud]: "white" } } },
         { as: "kubectl-edit" },
       );
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await eventually("it is reverted", async () => {
         const live = await admin().get(targetIn(place.namespace, SKY));
         return textAt(live, "data", cloud) === undefined ? true : undefined;

@@ -11,9 +11,7 @@ async function makeFolder(files: Readonly<Record<string, string>>): Promise<stri
   const folder = await mkdtemp(join(tmpdir(), "lockstep-validate-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   for (const [path, text] of Object.entries(files)) {
-    // oxlint-disable-next-line no-await-in-loop -- folders are made for the files in them
     await mkdir(dirname(join(folder, path)), { recursive: true });
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await writeFile(join(folder, path), text);
   }
   return folder;

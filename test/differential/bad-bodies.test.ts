@@ -95,7 +95,6 @@ compareScenarios("bad bodies", [
   scenario("wrong types", async (to) => {
     const bad: readonly Json[] = ["many", 1.5, true, [], {}, 99999999999];
     for (const replicas of bad) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await to.create(deployment([container("web")], { spec: { replicas } }));
     }
     await to.create(configMap({ a: 1 }));
@@ -119,7 +118,6 @@ compareScenarios("bad bodies", [
       "pretty=x",
       "unknown=1",
     ]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await to.send({ method: "POST", path: `${MAPS}?${query}`, body });
     }
     await to.patch(configMap({}), { merge: {} }, { force: "true" });

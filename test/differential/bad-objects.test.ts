@@ -16,7 +16,6 @@ const MAPS = "/api/v1/namespaces/$ns/configmaps";
 
 async function createNamed(to: Actor, ...names: readonly string[]): Promise<void> {
   for (const name of names) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other
     await to.create(configMap({}, { name }));
   }
 }

@@ -27,7 +27,6 @@ async function walk(to: Actor, query: string): Promise<void> {
   const first = await get(to, query);
   let token = textAt(first, "metadata", "continue") ?? "";
   while (token !== "") {
-    // oxlint-disable-next-line no-await-in-loop -- a page names the next one
     const page = await get(to, `${query}&continue=${encodeURIComponent(token)}`);
     token = textAt(page, "metadata", "continue") ?? "";
   }

@@ -139,7 +139,6 @@ compareScenarios("defaults of pods and workloads", [
       "a@sha256:".padEnd(73, "0"),
       "host:5000/a",
     ].entries()) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await to.create({ ...pod([container("a", { image })]), metadata: { name: `x${index}` } });
     }
   }),

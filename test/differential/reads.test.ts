@@ -84,7 +84,6 @@ compareScenarios("reads", [
       "app==y,tier",
       "tier=1,app=y",
     ]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await get(to, `${MAPS}?labelSelector=${encodeURIComponent(selector)}`);
     }
   }),
@@ -101,7 +100,6 @@ compareScenarios("reads", [
       "app>x",
       ",,",
     ]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await get(to, `${MAPS}?labelSelector=${encodeURIComponent(selector)}`);
     }
   }),

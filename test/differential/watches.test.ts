@@ -85,7 +85,6 @@ compareScenarios("watches", [
       "resourceVersionMatch=NotOlderThan",
       "timeoutSeconds=x",
     ]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await to.send({ method: "GET", path: `${MAPS}?watch=true&${query}` });
     }
   }),

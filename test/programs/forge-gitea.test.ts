@@ -51,7 +51,6 @@ describe("what only a real Gitea shows", () => {
     const { admin } = here.gitea;
     for (let index = 0; index < 5; index += 1) {
       const label = { name: `label-${index}`, color: "#ffffff" };
-      // oxlint-disable-next-line no-await-in-loop -- the database takes one write at a time
       await admin.ask("POST", `/repos/${repository}/labels`, label);
     }
     await forge.createPullRequest(REQUEST);
@@ -68,14 +67,11 @@ describe("what only a real Gitea shows", () => {
     await forge.closePullRequest(made.number);
     for (let index = 0; index < 3; index += 1) {
       const branch = `other-${index}`;
-      // oxlint-disable-next-line no-await-in-loop -- the database takes one write at a time
       await admin.ask("POST", `/repos/${repository}/branches`, {
         new_branch_name: branch,
         old_ref_name: HEAD,
       });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const other = await forge.createPullRequest({ ...REQUEST, head: branch });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await forge.closePullRequest(other.number);
     }
     expect(await forge.findPullRequest(REQUEST)).toMatchObject({ number: 1, state: "closed" });

@@ -74,14 +74,10 @@ describe("a commit that is signed", { timeout: 60_000 }, () => {
       ];
       for (const { branch, ledger } of ledgers) {
         for (const text of ["1", "2"]) {
-          // oxlint-disable-next-line no-await-in-loop -- the second stands on the first
           const commit = (await ledger.commit(change(text))) ?? "";
-          // oxlint-disable-next-line no-await-in-loop -- as above
           expect(await verifyCommit(repository, commit, key)).toBe("G lockstep@demo");
-          // oxlint-disable-next-line no-await-in-loop -- as above
           expect((await git(repository, ["rev-parse", branch])).trim()).toBe(commit);
         }
-        // oxlint-disable-next-line no-await-in-loop -- as above
         await ledger.close();
       }
       await git(repository, ["fsck", "--strict"]);

@@ -81,9 +81,7 @@ describe("a key that cannot sign", () => {
       changed[at] = (changed[at] ?? 0) ^ 0x80;
       for (const each of [cut, changed]) {
         const text = [first, each.toString("base64"), rest.at(-1), ""].join("\n");
-        // oxlint-disable-next-line no-await-in-loop -- one file
         await writeFile(`${path}-changed`, text);
-        // oxlint-disable-next-line no-await-in-loop -- as above
         const outcome = await openCommitSigner(`${path}-changed`)("x").then(
           () => "signed",
           (error: unknown) => (error instanceof Error ? error.name : "thrown"),

@@ -81,7 +81,6 @@ export class ChildPrograms {
 
   async stop(): Promise<void> {
     for (const child of this.#children.toReversed()) {
-      // oxlint-disable-next-line no-await-in-loop -- clients end before their server, etcd last
       await child.stop();
     }
     await rm(this.#folder, { recursive: true, force: true, maxRetries: 5 });

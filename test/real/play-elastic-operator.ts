@@ -28,16 +28,13 @@ export async function playElasticOperator(
 ): Promise<void> {
   const readyAt = new Map<string, number>();
   while (!options.signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- one look after the other
     const objects = (await Promise.all(KINDS.map(async (kind) => client.list(kind)))).flat();
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await Promise.all(
       objects.map(async (object) => {
         const status = nextStatus(object, { readyAt, takesMs: options.takesMs });
         if (status !== undefined) await writeStatus(client, { object, status });
       }),
     );
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await delay(LOOK_EVERY_MS, undefined, { signal: options.signal }).catch(() => undefined);
   }
 }

@@ -14,7 +14,6 @@ const { values, positionals } = parseArgs({
 });
 const cluster = await readAddress(values.kubeconfig ?? "");
 for (const talk of positionals.flatMap(talksIn)) {
-  // oxlint-disable-next-line no-await-in-loop -- talks about things of the whole cluster must not meet
   await record(talk);
 }
 
@@ -32,9 +31,7 @@ async function record({ name, path }: TalkFile): Promise<void> {
   const ended = parseTalk(`$ kubectl delete namespace ${namespace} --ignore-not-found`);
   for (const program of findKubectls()) {
     const parties = { program, cluster, namespace, names };
-    // oxlint-disable-next-line no-await-in-loop -- one version after the other, in the same namespace
     await holdTalk(ended, { ...parties, namespace: "default" });
-    // oxlint-disable-next-line no-await-in-loop -- as above
     said.set(program.version, await holdTalk(turns, parties));
   }
   const recorded = turns.map((turn, at) =>

@@ -14,12 +14,10 @@ export async function untilReady(
   while (Date.now() < deadline) {
     if (program.hasEnded()) throw new Error(`${program.name} ended`, { cause: last });
     try {
-      // oxlint-disable-next-line no-await-in-loop -- waiting is the point
       if (await check()) return;
     } catch (error) {
       last = error;
     }
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await delay(POLL_MS);
   }
   throw new Error(`${program.name} was not ready after a minute`, { cause: last });

@@ -58,7 +58,6 @@ export async function playStory(story: Story, whenDone: WhenDone): Promise<Story
   const play: Play = { story, whenDone, templates, stack, state, keys: [1], trace: [] };
   for (const source of state.sources.values()) {
     if (source.isInGit || source.content === undefined) continue;
-    // oxlint-disable-next-line no-await-in-loop -- a few
     await create(stack, sourceObject(source));
   }
   await stack.commit(manifestFiles(...gitManifests(state)));
@@ -68,14 +67,11 @@ export async function playStory(story: Story, whenDone: WhenDone): Promise<Story
   const faults = [...(await compare(play, expected, "at the start"))];
   for (const burst of story.bursts) {
     if (faults.length > 0) break;
-    // oxlint-disable-next-line no-await-in-loop -- one burst after the other
     await playBurst(play, burst);
     expected = expectAfter(expected, burst, { story, state: play.state });
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await settle(play);
     const where = `after ${burst.act}; ${burst.events.map(briefEvent).join("; ")}`;
     play.trace.push(where);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     faults.push(...(await compare(play, expected, where)));
   }
   return { faults: [...faults, ...(await findStray(play, mark))], trace: play.trace };
@@ -102,7 +98,6 @@ async function playBurst(play: Play, { act, events }: Burst): Promise<void> {
   const before = play.state;
   for (const event of events) {
     play.state = changeState(play.state, event);
-    // oxlint-disable-next-line no-await-in-loop -- one after the other
     if (!isOfGit(before, event)) await perform(play, event);
   }
   if (events.some((event) => isOfGit(before, event))) {

@@ -33,10 +33,8 @@ export async function playOperator(
       const object = stage.history.latest(part.name);
       if (object === undefined || !hasHiddenPods(object)) continue;
       const status = nextStatus(part, object, rollouts);
-      // oxlint-disable-next-line no-await-in-loop -- one hand
       if (status !== undefined) await say(client, { part, namespace: stage.namespace, status });
     }
-    // oxlint-disable-next-line no-await-in-loop -- one look after the other
     await delay(LOOK_EVERY_MS, undefined, { signal }).catch(() => undefined);
   }
 }

@@ -71,13 +71,9 @@ export async function playStory(story: Story, whenDone: WhenDone): Promise<Story
     agent: undefined,
   };
   for (const act of story.acts) {
-    // oxlint-disable-next-line no-await-in-loop -- one thing happens after the other
     if (act.isAfterRest) await untilConverged(play, REST_MS);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await delay(act.afterMs);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await perform(play, act, whenDone);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     if (act === story.acts[0]) await start(play, whenDone);
   }
   const unlike = await untilNothingMoves(play);

@@ -41,10 +41,8 @@ export function chunksOf(part: number): readonly SeedRange[] {
 export async function playSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
   const faults: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one story after the other: each has the time of its own
     const end = await new Story(seed, { isTraced: false }).play();
     for (const fault of end.faults) faults.push(`seed ${seed}: ${fault}`);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     if (end.faults.length > 0) faults.push(...(await traceOnce(seed, faults.length)));
   }
   if (numberFrom("SIM_SEED") !== undefined && from < to) await print(from);

@@ -74,9 +74,7 @@ function edit(fake: FakeStack, made: readonly Edit[]): void {
 /** Passes until one has nothing to do. */
 async function sync(fake: FakeStack): Promise<void> {
   for (let made = 0; made < PASSES_MAX; made += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await refreshTip(fake.stack);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     const { looksAgain } = await runPass(fake.stack, { isPreview: false });
     if (!looksAgain) return;
   }

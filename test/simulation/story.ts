@@ -92,7 +92,6 @@ export class Story {
   async play(): Promise<StoryEnd> {
     const length = 8 + this.#dice.int(14);
     for (let step = 0; step < length; step += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one thing happens after the other
       await this.#happen();
       this.#clock.pass(this.#dice.int(20_000));
     }
@@ -252,7 +251,6 @@ export class Story {
   async #goBack(): Promise<void> {
     if (this.#witness.faults.length > 0 || !rollBackPair(this.#stage)) return;
     for (let step = 0; step < 6; step += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one thing happens after the other
       await this.#passIfTriggered();
       operateSome(this.#stage, MOVES_MAX.request);
     }
@@ -262,7 +260,6 @@ export class Story {
 
   async #getInSync(): Promise<void> {
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await this.#passIfTriggered();
       if (this.#isInSync()) return;
       operateAll(this.#stage);

@@ -202,7 +202,6 @@ async function reset(target: Target): Promise<void> {
 async function writeAsMany(target: Target): Promise<void> {
   for (let index = 0; index < 12; index += 1) {
     const labels = { [`many-${index}`]: "1" };
-    // oxlint-disable-next-line no-await-in-loop -- one after the other, each on what the one before wrote
     await admin().patch(target, { merge: { metadata: { labels } } }, { as: `many-${index}` });
   }
 }

@@ -33,11 +33,8 @@ interface Following {
 async function follow(path: string, { take, lookMs, signal }: Following): Promise<void> {
   let taken = "";
   while (!signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- one look after the other; what changes after it is seen by the next
     const seen = await markOf(path);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     if (seen !== taken && (await take())) taken = seen;
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await delay(lookMs, undefined, { signal, ref: false }).catch(() => undefined);
   }
 }

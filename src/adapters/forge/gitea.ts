@@ -34,7 +34,6 @@ export function createGiteaForge(
       const known = await readLabels(http, root, action);
       const ids: number[] = [];
       for (const name of names) {
-        // oxlint-disable-next-line no-await-in-loop -- rarely more than one
         ids.push(known.get(name) ?? (await createLabel(http, { root, name, action })));
       }
       return ids;

@@ -101,7 +101,6 @@ export class ForgeHttp {
       const signal = AbortSignal.timeout(limits.timeoutMs);
       let url = parseUrl(`${api}${question.path}`);
       for (let hops = 0; ; hops += 1) {
-        // oxlint-disable-next-line no-await-in-loop -- one hop after the other
         const answer = await this.#exchange(url, question, { token, signal });
         const next = chooseRedirect({ ...answer, method: question.method, url, api });
         if (next === undefined || hops === REDIRECTS_MAX) return answer;

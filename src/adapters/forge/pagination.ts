@@ -22,7 +22,6 @@ export async function* readPages(
   let seen = 0;
   for (let page = 1; page <= PAGES_MAX; page += 1) {
     const question = { method: "GET", path: `${path}&page=${page}`, action } as const;
-    // oxlint-disable-next-line no-await-in-loop -- one page after the other
     const answer = await http.send(question);
     const json = http.expect(answer, question);
     const items = isJsonList(json) ? json : [];

@@ -45,7 +45,6 @@ export class KubernetesLease implements LeasePort {
 
   async hold(name: string): Promise<LeaseState> {
     for (let tries = 1; ; tries += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- looks again after somebody else was faster
       const state = await this.#tryHold(name);
       if (state !== undefined) return state;
       if (tries === TRIES_MAX) {
@@ -64,10 +63,8 @@ export class KubernetesLease implements LeasePort {
 
   async remove(name: string): Promise<void> {
     for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- looks again after somebody else was faster
       const lease = await this.#read(name);
       if (lease === undefined || !["", this.#options.holder].includes(holderOf(lease))) return;
-      // oxlint-disable-next-line no-await-in-loop -- see above
       const answer = await this.#delete(name, lease);
       if (answer.status !== 404 && answer.status !== 409) this.#refuse(answer, name);
       if (answer.status !== 409) return;

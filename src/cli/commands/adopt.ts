@@ -40,7 +40,6 @@ export async function adoptDrift(
   const found = await withStacks(loaded, outside, async ({ stack }) => findAdoptable(stack));
   const stacks: StackAdoption[] = [];
   for (const each of found) {
-    // oxlint-disable-next-line no-await-in-loop -- two stacks may have the same file: each reads what the other left
     stacks.push(await adopt(each, command, tree.value));
   }
   const document: AdoptionDocument = {
@@ -72,7 +71,6 @@ async function adopt(
   const files = await readFiles(new Set(named.map(({ place }) => place.file)), tree);
   const adoption = planAdoption({ manifests: named, files, drifts: chosen, includesRights });
   for (const [path, text] of isDryRun ? [] : adoption.files) {
-    // oxlint-disable-next-line no-await-in-loop -- a few files of this machine
     await tree.write(path, text);
   }
   return describeAdoption(adoption, { status, files });

@@ -65,7 +65,6 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
     expect(all).toHaveLength(300);
     for (let batch = 0; batch < BATCHES; batch += 1) {
       const edits = all.slice(batch * EDITS, (batch + 1) * EDITS);
-      // oxlint-disable-next-line no-await-in-loop -- one pull request after the other
       const status = await adopt(scene, edits);
       expect(status.drift.map(({ id, path, action }) => `${id} ${path} ${action}`)).toEqual([]);
     }
@@ -91,7 +90,6 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
     const names = written.map(({ uri }) => uri.split("?")[0]);
     expect(names).toEqual([...new Set(names)]);
     for (const { target, steps, value } of edits) {
-      // oxlint-disable-next-line no-await-in-loop -- a few reads
       const live = valueAt(await admin().get(target), ...steps);
       expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
     }
@@ -151,7 +149,6 @@ async function merge(scene: Scene): Promise<StackStatus> {
 async function filesOf({ clone }: Scene): Promise<Readonly<Record<string, string>>> {
   const texts: [string, string][] = [];
   for (const path of Object.keys(styledFiles())) {
-    // oxlint-disable-next-line no-await-in-loop -- one clone
     texts.push([path, await clone.git(["show", `main:${path}`])]);
   }
   return Object.fromEntries(texts);
@@ -167,7 +164,6 @@ async function expectGitIsLive(scene: Scene): Promise<void> {
   expect(manifests.length).toBeGreaterThan(30);
   for (const manifest of manifests) {
     const { namespace } = scene.stack;
-    // oxlint-disable-next-line no-await-in-loop -- a few reads
     const live = await admin().get({ ...targetOf(manifest), namespace });
     expect(spoken(live)).toMatchObject(spoken(manifest));
     const hasMore = Object.keys(objectAt(live, "data") ?? {}).length;

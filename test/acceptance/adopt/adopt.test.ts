@@ -138,7 +138,6 @@ async function editAndAdopt(
 ): Promise<Adopted> {
   const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
   await observer.pass();
-  // oxlint-disable-next-line no-await-in-loop -- as a person types them
   for (const act of acts) await edit(observer, act);
   // While the controller writes the object in haste, a look may not come to a judgement of it.
   await edit(observer, ["rollout", "status", "deployment/web", "--timeout=60s"]);
@@ -176,11 +175,9 @@ describeReal("Adopt", () => {
     const paths: string[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
       const acts = [0, 1, 2, 3].map((step) => actOf(round * 4 + step));
-      // oxlint-disable-next-line no-await-in-loop -- each round builds on the one before
       const adopted = await editAndAdopt(stack, text, acts);
       text = adopted.text;
       paths.push(...adopted.paths);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await applyOnce(stack);
     }
     expect(paths.length).toBeGreaterThan(ROUNDS);

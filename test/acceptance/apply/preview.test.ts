@@ -12,7 +12,6 @@ describeReal("Preview", () => {
 
   beforeAll(async () => {
     for (let slot = 0; slot < SLOTS; slot += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- they are taken one after the other anyway
       users.push(await takeUser());
     }
   });

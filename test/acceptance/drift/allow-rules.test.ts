@@ -32,7 +32,6 @@ describeReal("Allow rules", () => {
     await stack.pass();
     for (const as of UPDATERS) {
       const merge = { metadata: { annotations: { [as]: "1" } } };
-      // oxlint-disable-next-line no-await-in-loop -- one write after the other
       await admin().patch(config, { merge }, { as });
     }
     const { apiVersion, kind, ...metadata } = config;
@@ -42,7 +41,6 @@ describeReal("Allow rules", () => {
     await admin().patch(config, { merge: ofPath }, { as: "of-path" });
     for (const target of [config, web]) {
       const merge = { metadata: { annotations: { "of-kind": "1" } } };
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await admin().patch(target, { merge }, { as: "of-kind" });
     }
     await untilSeen(stack, config, web);

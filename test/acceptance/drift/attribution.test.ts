@@ -45,7 +45,6 @@ describeReal("Who wrote it", () => {
     const late = await openTestStack({ like: synced, config: ["mode: observe"] });
 
     for (const stack of [watching, late]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       const { drift } = await stack.pass();
       expect(faultsIn(drift, records)).toEqual([]);
       // A test that names nobody would be right as well.

@@ -39,7 +39,6 @@ describeReal("Differences that a rule lets be", () => {
     ];
     // By the server's judgement, and by what was verified before.
     for (const _ of ["first", "second"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one look after the other
       const found = await findDifferences(stack.stack);
       expect(found.open).toBe(0);
       checkSchema("differences", renderJson({ stacks: [found] }));
@@ -49,7 +48,6 @@ describeReal("Differences that a rule lets be", () => {
       ).split("\n");
       expect(told[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
       for (const line of expected) expect(told.join("\n")).toContain(line);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const { drift } = await synced(stack);
       expect(drift.map(({ path, action, rule }) => [path, action, rule])).toEqual([
         ["/data/sky", "ignored", "ignore /data/sky of painter*"],

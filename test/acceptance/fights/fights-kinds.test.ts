@@ -76,7 +76,6 @@ describeReal("Fights over any kind", () => {
     const counts: number[] = [];
     for (let round = 0; round < 5; round += 1) {
       const move = { as: "rival", patch: row.patch(round) };
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       counts.push((await take(scene, target, move)).writes.length);
     }
     expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
@@ -116,7 +115,6 @@ describeReal("Fights over any kind", () => {
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await take(scene, targetIn(namespace, core), { as: "rival", patch });
     }
     expect(contestOf(stack.status, coreId)).toMatch(/^rival changed /);

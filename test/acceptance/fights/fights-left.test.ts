@@ -29,7 +29,6 @@ interface Contested extends FightScene {
 
 async function paint(scene: FightScene, target: Target, rounds: number): Promise<StackStatus> {
   for (let round = 1; round < rounds; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one round after the other
     await take(scene, target, { as: "painter", patch: { data: { sky: `grey-${round}` } } });
   }
   const last = { as: "painter", patch: { data: { sky: "grey" } } };

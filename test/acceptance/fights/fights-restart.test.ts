@@ -52,7 +52,6 @@ describeReal("Fights and restarts", () => {
     const target = targetIn(before.stack.namespace, COLOURS);
     const id = idIn(before.stack.namespace, COLOURS);
     for (let round = 1; round <= 6; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await paint(before, target, `grey-${round}`);
     }
     await untilTold(before);
@@ -83,7 +82,6 @@ describeReal("Fights and restarts", () => {
     const before = await openFight([COLOURS, CALM]);
     const target = targetIn(before.stack.namespace, COLOURS);
     for (let round = 1; round <= 5; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await paint(before, target, `grey-${round}`);
     }
     await untilTold(before);
@@ -118,7 +116,6 @@ describeReal("Fights and restarts", () => {
     watcher.stack.stack.isHolder = false;
     await passUntil(watcher.stack, "it watches", ({ objects }) => objects.length === 1);
     for (let round = 1; round <= 6; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await paint(holder, target, `grey-${round}`);
     }
     await untilTold(holder);

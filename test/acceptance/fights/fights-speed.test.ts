@@ -30,10 +30,8 @@ describeReal("Fights at any speed", () => {
         const patch = { data: { sky: `green-${at}` } };
         const round =
           at % seconds === 0
-            ? // oxlint-disable-next-line no-await-in-loop -- one step of time after the other
-              await take(scene, target, { as: "rival", patch })
-            : // oxlint-disable-next-line no-await-in-loop -- as above
-              await look(scene, target);
+            ? await take(scene, target, { as: "rival", patch })
+            : await look(scene, target);
         if (round.writes.length > 0) written.push(at);
         if (contestOf(round.status, id) !== undefined) warned += 1;
         // The warning begins with the first look after the budget was spent, and never blinks.
@@ -66,17 +64,13 @@ describeReal("Fights at any speed", () => {
     async function countReverts(): Promise<number> {
       return (await writesSince(stack, mark)).filter(({ code }) => code < 300).length;
     }
-    // oxlint-disable-next-line no-await-in-loop -- the opponent looks, answers and looks again
     while ((await countReverts()) < 6) {
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const sky = textAt(await admin().get(target), "data", "sky");
       if (sky === "blue") {
         answers += 1;
         const patch = { data: { sky: `green-${answers}` } };
-        // oxlint-disable-next-line no-await-in-loop -- as above
         await admin().patch(target, { merge: patch }, { as: "rival" });
       }
-      // oxlint-disable-next-line no-await-in-loop -- how fast the opponent is
       await delay(ANSWERS_MS);
       expect(Date.now() - startMs).toBeLessThan(40_000);
     }
@@ -114,7 +108,6 @@ describeReal("Fights at any speed", () => {
     const target = targetIn(scene.stack.namespace, COLOURS);
     for (let round = 0; round < 30; round += 1) {
       const patch = { data: { sky: "blue" } };
-      // oxlint-disable-next-line no-await-in-loop -- one write after the other
       const { writes, status } = await take(scene, target, { as: `peer-${round % 3}`, patch });
       expect(writes).toEqual([]);
       expect(status.fights).toEqual([]);

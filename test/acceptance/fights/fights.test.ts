@@ -39,7 +39,6 @@ async function paint(sky: Sky, colour: string, as = "painter"): Promise<Round> {
 /** Paints until the budget of five is spent. */
 async function spend(sky: Sky): Promise<void> {
   for (let round = 1; round <= 5; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one round after the other
     const { status, writes } = await paint(sky, `green-${round}`);
     expect(writes).toEqual(ONE_WRITE);
     expect(status.drift[0]).toMatchObject({ path: "/data/sky", action: "reverted" });
@@ -93,7 +92,6 @@ describeReal("Fights", () => {
     const { clock, id, stack } = sky;
     await spend(sky);
     for (const [index, minutes] of [1, 2, 5, 5].entries()) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await playSlowRound(sky, { colour: `grey-${index}`, minutes });
     }
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
@@ -108,10 +106,8 @@ describeReal("Fights", () => {
     expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
 
     for (const _ of ["the news", "its end"]) {
-      // oxlint-disable-next-line no-await-in-loop -- what there is to say is said first
       await readLedger(stack);
       clock.move(5 * MINUTE_MS);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passes(stack, 2);
     }
     const { report, markdown } = await readLedger(stack);
@@ -129,7 +125,6 @@ describeReal("Fights", () => {
     const written: number[] = [];
     for (let round = 0; round < 12; round += 1) {
       const patch = { data: { [`cloud-${round}`]: "white" } };
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       const { writes } = await take(sky, sky.target, { as: `painter-${round}`, patch });
       written.push(writes.length);
     }
@@ -153,7 +148,6 @@ describeReal("Fights", () => {
     await spend(sky);
     for (const minutes of [0, 5, 60]) {
       clock.move(minutes * MINUTE_MS);
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       const { writes, status } = await paint(sky, `grey-${minutes}`);
       expect(writes).toEqual([]);
       expect(contestOf(status, id)).toContain("reverts are paused");
@@ -211,13 +205,11 @@ describeReal("Fights", () => {
       const target = targetIn(namespace, manifest);
       const counts: number[] = [];
       for (let round = 0; round < 3; round += 1) {
-        // oxlint-disable-next-line no-await-in-loop -- one round after the other
         const { writes } = await take(scene, target, { as: "rival", patch });
         counts.push(writes.length);
       }
       expect(counts.map((each) => each > 0)).toEqual([true, true, false]);
       scene.clock.move(MINUTE_MS);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       expect((await look(scene, target)).writes.length).toBeGreaterThan(0);
     }
   });
@@ -249,9 +241,7 @@ describeReal("Fights", () => {
     const sky = await openSky(["fights: { budget: 2 }"]);
     const { stack, clock, id } = sky;
     for (let round = 0; round < 2; round += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await admin().delete(sky.target);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passUntil(stack, "it is made again", ({ fights, drift }) =>
         round === 0 ? drift.length > 0 : fights.length > 0,
       );

@@ -46,7 +46,6 @@ async function tune(scene: FightScene, manifest: JsonObject): Promise<void> {
   const id = idIn(namespace, manifest);
   for (let round = 0; round < WRITES; round += 1) {
     const patch = { metadata: { annotations: { tuned: String(round) } } };
-    // oxlint-disable-next-line no-await-in-loop -- one write after the other
     const { status, writes } = await take(scene, targetIn(namespace, manifest), {
       as: TUNER,
       patch,
@@ -93,7 +92,6 @@ describeReal("Not a fight", () => {
     const target = targetIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
-      // oxlint-disable-next-line no-await-in-loop -- one write after the other
       await take(scene, target, { as: "rival", patch });
     }
     expect(scene.stack.stack.status.fights).toMatchObject([
@@ -108,7 +106,6 @@ describeReal("Not a fight", () => {
     const target = targetIn(namespace, web);
     for (let round = 0; round < WRITES; round += 1) {
       const conditions = [{ type: "Busy", status: "True", reason: `round-${round}` }];
-      // oxlint-disable-next-line no-await-in-loop -- one write after the other
       const { status, writes } = await take(scene, target, {
         as: "churner",
         patch: { status: { conditions } },

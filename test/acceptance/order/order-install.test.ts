@@ -50,9 +50,7 @@ describeReal("the first install", () => {
     await stack.commit(product.files);
     stack.start();
     for (const target of [product.database, product.es, product.app, product.kibana]) {
-      // oxlint-disable-next-line no-await-in-loop -- one tier after the other
       await eventually(`${target.kind} is there`, async () => isThere(target));
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await rollOut(target);
     }
     await stack.until("in sync", (status) => status.inSync);

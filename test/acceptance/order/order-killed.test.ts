@@ -28,9 +28,7 @@ describeReal("an agent that is killed", () => {
     await stack.commit(elasticFiles(OLD));
     const first = await startAgent(stack);
     for (const target of [es, kibana, apm]) {
-      // oxlint-disable-next-line no-await-in-loop -- tier after tier
       await untilVersion(target, OLD, first);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await rollOut(target);
     }
 

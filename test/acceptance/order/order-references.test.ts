@@ -86,7 +86,6 @@ describeReal("edges from references", () => {
     const wanted: string[] = [];
     for (const { kind, field, target, waits, written = { name: "target" } } of ROWS) {
       const labels = { part: "of-it" };
-      // oxlint-disable-next-line no-await-in-loop -- one repository, row after row
       const edges = await edgesOf(stack, {
         target: elasticObject(target, { name: "target", labels }, { version: "9.1.0" }),
         dependent: elasticObject(kind, { name: "dependent" }, specWith(field, written)),
@@ -116,7 +115,6 @@ describeReal("edges from references", () => {
     for (const spec of refs) {
       const target = elasticObject("Elasticsearch", { name: "target" }, { version: "9.1.0" });
       const dependent = elasticObject("Kibana", { name: "dependent" }, spec);
-      // oxlint-disable-next-line no-await-in-loop -- one repository, row after row
       found.push([...(await edgesOf(stack, { target, dependent }))]);
     }
     const here = elasticId("Elasticsearch", stack.namespace, "target");

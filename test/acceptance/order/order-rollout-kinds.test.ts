@@ -91,7 +91,6 @@ describeReal("the order of workloads of each kind", () => {
       expect(blockersOf(stack, apiId(stack))).toEqual([`${kind}/db VersionBehind ${BEHIND}`]);
       for (const pod of await podsOf(stack.namespace, "db")) {
         const { namespace } = stack;
-        // oxlint-disable-next-line no-await-in-loop -- one after the other, as a person does
         await admin().delete({ apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) });
       }
       await passUntil(stack, "both run the next", ({ inSync }) => inSync);

@@ -45,7 +45,6 @@ describeReal("an upgrade that stands still", () => {
     const phases = new Set<string>();
     for (let deadlines = 0; deadlines < 4; deadlines += 1) {
       clock.move(DEADLINE_MS);
-      // oxlint-disable-next-line no-await-in-loop -- one deadline after the other
       await passes(stack, 2);
       for (const id of [api, web]) phases.add(String(stack.object(id)?.phase));
     }
@@ -120,14 +119,10 @@ describeReal("an upgrade that stands still", () => {
       { health: "yellow" },
     ] as const;
     for (const status of said) {
-      // oxlint-disable-next-line no-await-in-loop -- one step of the rollout after the other
       await setElasticStatus(admin(), scene.es, status);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await untilSeen(stack, scene.es);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passes(stack, 1);
       clock.move(DEADLINE_MS * 0.9);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passes(stack, 1);
       expect(stack.object(es)?.phase).toBe("ApplyingChanges");
     }
@@ -147,20 +142,16 @@ describeReal("an upgrade that stands still", () => {
     const next = await stack.commit(manifestFiles(slow));
     await passUntil(stack, "applied", () => stack.object(db)?.appliedRevision === next);
     for (let ready = 1; ready <= 4; ready += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- pod after pod
       const pod = await eventually("another pod runs", async () => {
         await stack.pass();
         const pods = await podsOf(namespace, "db");
         const waiting = pods.filter((each) => isNewAndNotReady(each));
         return pods.length === 5 && waiting.length === 1 ? waiting[0] : undefined;
       });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await untilCounted(stack, ready);
       clock.move(DEADLINE_MS * 0.9);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passes(stack, 1);
       expect(stack.object(db)?.phase).toBe("ApplyingChanges");
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await makeReady(namespace, pod);
     }
     await passUntil(stack, "it runs the next", (status) => status.inSync);

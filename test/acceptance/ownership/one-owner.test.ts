@@ -46,7 +46,6 @@ function takeOverOf(stack: TestStack): ReturnType<typeof marked> {
 async function passesOf(...stacks: readonly TestStack[]): Promise<void> {
   for (let made = 0; made < 4; made += 1) {
     for (const stack of stacks) {
-      // oxlint-disable-next-line no-await-in-loop -- the order is the point
       await stack.pass();
     }
   }

@@ -65,7 +65,6 @@ describeReal("Several foreign managers at once", () => {
       expect((await stack.sync()).inSync).toBe(true);
 
       for (const { target, before, allowed } of befores) {
-        // oxlint-disable-next-line no-await-in-loop -- one object after the other
         const after = await admin().get(target);
         expect(comparableText(after)).toBe(comparableText(before));
         expect(entriesOf(after).toSorted()).toEqual([allowed, "lockstep Apply"].toSorted());

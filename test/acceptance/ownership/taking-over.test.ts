@@ -58,7 +58,6 @@ describeReal("Taking over", () => {
     async ({ agent, manager, marks, ...tool }) => {
       const namespace = await freshNamespace();
       for (const manifest of INSTALLED) {
-        // oxlint-disable-next-line no-await-in-loop -- in order, as the tools do
         await tool.install(namespace, manifest);
       }
       const before = await eventually("it runs", async () => {

@@ -59,7 +59,6 @@ async function playCases(
   await settle(stack, targets);
   await each(async (story) => {
     for (const drawn of story.acts) {
-      // oxlint-disable-next-line no-await-in-loop -- a history
       await playAct(drawn, story, stack.namespace);
     }
   });
@@ -144,9 +143,7 @@ function tell(stack: TestStack, story: FuzzCase, objects: JudgedObjects): readon
 async function settle(stack: TestStack, targets: readonly Target[]): Promise<void> {
   for (let made = 0; made < PASSES_MAX; made += 1) {
     const { writes } = stack.stack.status;
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     const status = await stack.pass();
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await untilSeen(stack, ...targets);
     if (status.writes === writes) return;
   }

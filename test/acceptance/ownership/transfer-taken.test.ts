@@ -14,7 +14,6 @@ describeReal("What others hold of Git's", () => {
     await stack.commit(manifestFiles(colours));
     await stack.sync();
     for (const sky of ["dark", "blue"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await admin().patch(target, { merge: { data: { sky } } }, { as: "k9s" });
     }
     await untilSeen(stack, target);

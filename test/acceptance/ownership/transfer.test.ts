@@ -111,7 +111,6 @@ describeReal("Starting states of ownership", () => {
     await stack.commit(manifestFiles(a));
     await stack.sync();
     for (let index = 0; index < 12; index += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- the server keeps them apart by time
       await updateAs(`many-${index}`, target, { data: { [`m${index}`]: "1" } });
     }
     const merged = await admin().get(target);

@@ -83,7 +83,6 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     await drop(billing, "two");
     await eventually("both are gone", async () => {
       for (const each of [shop, billing, otherBilling, otherShop]) {
-        // oxlint-disable-next-line no-await-in-loop -- one pass after the other
         await each.pass();
       }
       return [shop, otherBilling].every(({ stack }) => stack.status.orphans.length === 0);

@@ -228,7 +228,6 @@ describeReal("Prune while the server of a group is down", () => {
     await passUntil(later, "it is in sync", ({ inSync }) => inSync);
     for (let asked = 0; asked < 7; asked += 1) {
       clock.move(MINUTE_MS);
-      // oxlint-disable-next-line no-await-in-loop -- each pass that asks doubles the wait
       await later.pass();
     }
     expect(await readsOfPass(later)).toEqual([]);

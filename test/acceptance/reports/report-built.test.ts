@@ -26,7 +26,6 @@ describeReal("drift of what kustomize builds, at a real Gitea", () => {
     await opened.commit(FILES);
     await stack.sync();
     for (const name of ["built-colours", "plain"]) {
-      // oxlint-disable-next-line no-await-in-loop -- two objects
       await kubectl(["create", "configmap", name, "--from-literal=sky=blue", inNamespace(opened)]);
     }
     await opened.pass();

@@ -155,7 +155,6 @@ describeReal("the drift reports at a real Gitea", () => {
       expect(await linesOf(first.clone, ["rev-list", "--merges", ...ledgers])).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
-        // oxlint-disable-next-line no-await-in-loop -- one clone
         const told = await each.clone.git([
           "log",
           "--reverse",
@@ -169,7 +168,6 @@ describeReal("the drift reports at a real Gitea", () => {
         expect([...new Set([...keys].map(([, key]) => key))]).toEqual(
           Array.from({ length: ROUNDS }, (_, round) => `drift-${round}`),
         );
-        // oxlint-disable-next-line no-await-in-loop -- as above
         const report = await reportOf(each, cluster);
         expect(report).toMatchObject({ cluster, stack: each.stack.name });
         expect(briefEntries(report)).toContain(entryOf(`drift-${ROUNDS - 1}`));
@@ -208,7 +206,6 @@ async function drift({ stack, clock }: Reported, key: string): Promise<void> {
 
 async function driftOften(reported: Reported): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one report after the other
     await drift(reported, `drift-${round}`);
   }
 }

@@ -239,7 +239,6 @@ async function objectsOf(clone: GiteaClone, refs: readonly string[]): Promise<st
     .flatMap((line) => line.split(" ")[0] ?? [])
     .filter((id) => id !== "");
   const texts: string[] = [];
-  // oxlint-disable-next-line no-await-in-loop -- one clone, one fetch at a time
   for (const id of ids) texts.push(await clone.git(["cat-file", "-p", id]));
   return texts.join("\n");
 }

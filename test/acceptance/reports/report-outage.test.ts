@@ -102,7 +102,6 @@ describeReal("Gitea takes no drift report", () => {
       await edit(outage, { sky: "grey" });
       for (let quarter = 0; quarter < 4; quarter += 1) {
         clock.move(QUARTER_MS);
-        // oxlint-disable-next-line no-await-in-loop -- time goes on
         await passSettled(outage);
       }
       await edit(outage, { sea: "green" });

@@ -125,9 +125,7 @@ describeReal("A repository that takes no drift report", () => {
     server?.requests.splice(0);
 
     for (const sky of ["green", "grey", "red", "white"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one drift comes after the other
       await paint(stack, { sky });
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await passSettled(stack);
     }
 

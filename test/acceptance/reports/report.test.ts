@@ -140,7 +140,6 @@ describeReal("The drift report in the repository", () => {
     for (let round = 0; round < 10; round += 1) {
       const names = Array.from({ length: 5 }, (_, each) => `drift-${round * 5 + each}`);
       const five = Object.fromEntries(names.map((name) => [name, "here"] as const));
-      // oxlint-disable-next-line no-await-in-loop -- one drift comes after the other
       await paint(reported, five, `painter-${round}`);
       clock.move(6_000);
     }

@@ -83,7 +83,6 @@ describeReal("what restarts nothing", () => {
       secret("other", { a: "one" }, { "lockstep.dev/watched-by": "lockstep-two" }),
     ]);
     for (const name of ["db", "plain", "other"]) {
-      // oxlint-disable-next-line no-await-in-loop -- three
       await setData(stack, name, { a: "two" });
     }
     await passUntilRolled(stack, [WEB, on], 2);
@@ -176,9 +175,7 @@ describeReal("what restarts nothing", () => {
       { config: ["secrets: { window: 2s }"] },
     );
     for (const name of names) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other, as people do
       await setData(stack, name, { x: "two" });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await stack.pass();
     }
     await passUntilRolled(stack, [all], 2);

@@ -144,7 +144,6 @@ describeReal("a fault at each request of a restart", () => {
         const stage = await openStage(scene, onTestFinished);
         const faults: string[] = [];
         for (let at = 0; at < REQUESTS_MAX; at += 1) {
-          // oxlint-disable-next-line no-await-in-loop -- one after the other
           const outcome = await playFault(stage, fault, at);
           faults.push(...outcome.faults);
           if (!outcome.hasCome) break;

@@ -61,9 +61,7 @@ async function flap(stack: TestStack, content: string): Promise<void> {
 /** As many changes as the budget has, each with its restart. */
 async function spendBudget({ stack }: Scene): Promise<void> {
   for (let round = 1; round <= 3; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one round after the other
     await flap(stack, String(round));
-    // oxlint-disable-next-line no-await-in-loop -- one round after the other
     await passUntil(stack, "it has restarted", ({ inSync }) => inSync);
   }
   expect(await countRollouts(stack, WEB)).toBe(4);
@@ -79,9 +77,7 @@ describeReal("a Secret that never stops changing", () => {
       new RegExp(`^${db} restarted its pods 3 times since .*Z: further restarts are rate-limited$`),
     );
     for (const content of ["4", "5", "6"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await flap(stack, content);
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await passes(stack, 2);
     }
     expect(await countRollouts(stack, WEB)).toBe(4);
@@ -172,9 +168,7 @@ describeReal("a Secret that never stops changing", () => {
     await stack.commit(manifestFiles(both));
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
     for (const content of ["1", "2", "3"]) {
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await flap(stack, content);
-      // oxlint-disable-next-line no-await-in-loop -- one round after the other
       await passUntil(stack, "it has restarted", ({ inSync }) => inSync);
     }
     expect(await countRollouts(stack, both)).toBe(5);

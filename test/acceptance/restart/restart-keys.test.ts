@@ -89,15 +89,10 @@ describeReal("the digest keys that two agents share", () => {
       expect(second).toEqual(first);
       expect(both.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
       for (const stack of both) {
-        // oxlint-disable-next-line no-await-in-loop -- two
         await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-        // oxlint-disable-next-line no-await-in-loop -- as above
         await passes(stack, 3);
-        // oxlint-disable-next-line no-await-in-loop -- as above
         expect(await countRollouts(stack, WEB)).toBe(1);
-        // oxlint-disable-next-line no-await-in-loop -- as above
         await setData(stack, "db", { a: "two" });
-        // oxlint-disable-next-line no-await-in-loop -- as above
         await passUntilRolled(stack, [WEB], 2);
       }
       expect(objectAt(await admin().get(ring), "data")).toEqual(keys);

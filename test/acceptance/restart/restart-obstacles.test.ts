@@ -131,7 +131,6 @@ describeReal("which workloads keep restarts of others waiting", () => {
     await untilPhase(stack, all, "Stalled");
     await setData(stack, "x", { a: "two" });
     for (const each of all) {
-      // oxlint-disable-next-line no-await-in-loop -- three
       await untilRolled(stack, each, 2);
     }
     await passes(stack, 3);

@@ -109,13 +109,11 @@ describeReal("restarts among other changes", () => {
     );
     for (const value of [null, "k1-00.forged"]) {
       const annotations = { [key]: value };
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await admin().patch(
         targetIn(stack.namespace, WEB),
         { merge: { spec: { template: { metadata: { annotations } } } } },
         { as: "kubectl-edit" },
       );
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await eventually("it is reverted", async () => {
         await stack.pass();
         return (await digestOf(stack)) === digest ? true : undefined;

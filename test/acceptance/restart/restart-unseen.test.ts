@@ -51,7 +51,6 @@ describeReal("what the agent may not read, and marks that others take away", () 
     const id = idIn(stack.namespace, WEB);
     await passUntil(stack, "it is held", () => stack.object(id)?.phase === "DelayingChanges");
     for (let made = 0; made < 3; made += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one pass after the other
       await stack.pass();
       expect(blockersOf(stack, id)).toEqual([
         "Secret/db Unreadable wants readable content for the restart has you may not get it",
@@ -87,9 +86,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
       await admin().patch(target, { merge }, { as: "stripper" });
     }
     for (const value of [null, "absent", "k1-00.forged", ""]) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await write(value);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await passes(stack, 4);
     }
     expect(await countRollouts(stack, WEB)).toBe(1);

@@ -84,7 +84,6 @@ describeReal("A push that the forge tells of", () => {
     const before = asked();
     const beganAt = Date.now();
     for (let count = 0; count < 100; count += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
     }
     const seconds = (Date.now() - beganAt) / 1_000;

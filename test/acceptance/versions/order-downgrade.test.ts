@@ -134,9 +134,7 @@ describeReal("versions that go down", () => {
       // 30 s, then the double each time, at most 10 min.
       for (const seconds of [0, 15, 14, 2, 50, 11, 125, 245]) {
         clock.move(seconds * 1000);
-        // oxlint-disable-next-line no-await-in-loop -- one time after the other
         await passes(stack, 4);
-        // oxlint-disable-next-line no-await-in-loop -- as above
         attempts.push((await attemptsOf(stack, mark)).length);
       }
       expect(attempts).toEqual([1, 1, 1, 2, 2, 3, 4, 5]);

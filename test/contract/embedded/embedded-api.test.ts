@@ -193,7 +193,6 @@ async function flood(own: EmbeddedCluster): Promise<void> {
   const data = { a: "x".repeat(900_000) };
   for (let index = 0; index < 30; index += 1) {
     const body = JSON.stringify({ metadata: { name: `big-${index}` }, data });
-    // oxlint-disable-next-line no-await-in-loop -- the watch is to lag behind, not the writer
     await askCluster(own, { path: MAPS, method: "POST", headers: JSON_TYPE, body });
   }
 }
@@ -201,7 +200,6 @@ async function flood(own: EmbeddedCluster): Promise<void> {
 test("what is no TLS and no HTTP harms nobody", async () => {
   const { hostname, port } = new URL(cluster.url);
   for (const text of ["GET / HTTP/1.1\r\n\r\n", "\u0000\u0001\u0002"]) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other is what is meant
     await new Promise<void>((resolve) => {
       const socket = connectPlain(Number(port), hostname, () => socket.end(text));
       socket.on("close", () => resolve());

@@ -31,7 +31,6 @@ test("clients that do not read their watches keep nobody from being served", asy
   );
   const statuses: number[] = [];
   for (let count = 0; count < 6; count += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- the watches are to lag behind, not the writer
     statuses.push(await setBig(own));
   }
   expect(statuses).toEqual([200, 200, 200, 200, 200, 200]);

@@ -152,9 +152,7 @@ describe.each([
   test("many closed pull requests with long bodies are no answer that is too large", async () => {
     const body = "x".repeat(65_536);
     for (let count = 0; count < 70; count += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one can be open at a time
       const { number } = await forge.createPullRequest({ ...REQUEST, body });
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await forge.closePullRequest(number);
     }
     expect(await forge.findPullRequest(REQUEST)).toMatchObject({ number: 70, state: "closed" });

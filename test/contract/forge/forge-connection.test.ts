@@ -108,7 +108,6 @@ describe.each([
         return true;
       };
       world.forge.requests.splice(0);
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       const error = await forgeRefusal(forge.createPullRequest(REQUEST), world.token);
       expect(error.code).toBe("bad-answer");
       expect(error.message).not.toContain("hunter2secret");

@@ -61,9 +61,7 @@ describe("only at GitHub", () => {
     const repository = await world.makeRepository();
     const forge = world.open(repository);
     for (let index = 0; index < 120; index += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- numbers in order
       await world.push(repository, `b${index}`);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await forge.createPullRequest({ ...REQUEST, head: `b${index}` });
     }
     world.forge.intercept = (request) => {

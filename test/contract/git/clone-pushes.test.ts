@@ -39,7 +39,6 @@ test("after many pushes a branch that is not there is none, and no incomplete pa
   };
   const commit = { commit: "0".repeat(40), made: new Set<string>() };
   for (let count = 0; count < PUSHES; count += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a clone does one thing at a time
     expect(await refusalOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
   }
   world.server.intercept = () => false;

@@ -29,7 +29,6 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     const commit = (await git(tree, ["rev-parse", "main"])).trim();
     for (const folder of ["tree", "linked", "tree/.git"]) {
       const source = world.openSource(folder);
-      // oxlint-disable-next-line no-await-in-loop -- three folders of one repository
       expect([folder, await source.findTip(), briefTree(await source.readTree(commit))]).toEqual([
         folder,
         commit,

@@ -75,7 +75,6 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     const { folder, url } = await world.makeRepository();
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
     for (let index = 0; index < 3; index += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one history
       await commitFiles(folder, { files: { "bulk.txt": randomText(20_000, index) } });
     }
     await git(folder, ["update-ref", "refs/heads/side", "refs/heads/main"]);
@@ -151,7 +150,6 @@ describe("a source behind https", { timeout: 60_000 }, () => {
     const clone = join(workDir, "git", (await readdir(join(workDir, "git")))[0] ?? "");
     for (const name of await readdir(join(clone, "objects/pack"))) {
       const path = join(clone, "objects/pack", name);
-      // oxlint-disable-next-line no-await-in-loop -- one file
       if (name.endsWith(files)) await harmFile(path, harm);
     }
     const source = world.openSource(url, { workDir });

@@ -124,7 +124,6 @@ describe.each([
   ])("$what: $code", async ({ branches, code, message }) => {
     const { folder, url } = await world.makeRepository();
     for (const branch of branches) {
-      // oxlint-disable-next-line no-await-in-loop -- commits in one repository
       await commitFiles(folder, { files: { a: "1" }, branch });
     }
     const source = world.openSource(url, { config: { branch: "prod" } });
@@ -186,7 +185,6 @@ describe.each([
     const empty = await makeTree(folder, 0, "");
     let bomb = await makeTree(folder, 50, `040000 tree ${empty}`);
     for (let level = 0; level < 4; level += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- each tree names the one before
       bomb = await makeTree(folder, 50, `040000 tree ${bomb}`);
     }
     const root = await git(

@@ -48,7 +48,6 @@ describe("a request that is no hook", () => {
     let sent = 0;
     while (!socket.destroyed && sent < 2048) {
       sent += 1;
-      // oxlint-disable-next-line no-await-in-loop -- as fast as it is taken
       await new Promise<void>((resolve) => {
         if (socket.write(chunk)) setImmediate(resolve);
         else socket.once("drain", resolve).once("close", () => resolve());

@@ -129,7 +129,6 @@ describe("a hook that is signed with the secret", () => {
       const all = Array.from({ length: 20 }, async () =>
         sendHook(bench.port, { body: GITHUB_PUSH, headers }),
       );
-      // oxlint-disable-next-line no-await-in-loop -- twenty at the same time, five times
       expect(new Set((await Promise.all(all)).map(({ status }) => status))).toEqual(new Set([202]));
     }
     expect(bench.rung).toHaveLength(100);
@@ -165,7 +164,6 @@ describe("a hook that is not", () => {
   test("is told once a minute, with how many more came", async () => {
     const headers = gitlabHeaders(other);
     for (let count = 0; count < 10; count += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await sendHook(bench.port, { headers });
     }
     expect(bench.logged).toEqual([

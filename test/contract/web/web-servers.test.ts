@@ -168,7 +168,6 @@ describe("closing", () => {
     const port = await probes();
     const sockets: Socket[] = [];
     for (let count = 0; count < 100; count += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- their order is what is meant
       sockets.push(await halfSent(port));
     }
     const [first, second] = sockets;

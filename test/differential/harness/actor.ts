@@ -205,12 +205,9 @@ export class Actor {
     isEnough: (answer: { readonly status: number; readonly body: string }) => boolean,
   ): Promise<void> {
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one try after the other
       const response = await this.#request(sent);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       const body = await response.body.text();
       if (isEnough({ status: response.statusCode, body })) return;
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await delay(WAIT_MS);
     }
     throw new Error(`${sent.path} does not answer as it is waited for`);

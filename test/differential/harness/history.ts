@@ -34,7 +34,6 @@ export type Verb =
 /** Sends the writes one after the other; each is recorded with its answer. */
 export async function playHistory(to: Actor, writes: readonly Write[]): Promise<void> {
   for (const write of writes) {
-    // oxlint-disable-next-line no-await-in-loop -- a history is a sequence
     await send(to, write);
   }
 }

@@ -5,7 +5,6 @@ export async function inTurn<T>(
 ): Promise<void> {
   let index = 0;
   for (const item of items) {
-    // oxlint-disable-next-line no-await-in-loop -- as said above
     await play(item, index);
     index += 1;
   }

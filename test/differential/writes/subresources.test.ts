@@ -198,11 +198,8 @@ compareScenarios("subresources and generation", [
   scenario("generation of other workloads", async (to) => {
     for (const kind of ["StatefulSet", "DaemonSet", "ReplicaSet"]) {
       const object = workload(kind, kind === "StatefulSet" ? { serviceName: "x" } : {});
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await to.create(object);
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await to.patch(object, { merge: { metadata: { annotations: { a: "1" } } } });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await to.patch(object, { merge: { spec: { minReadySeconds: 1 } } });
     }
   }),

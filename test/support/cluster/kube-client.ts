@@ -148,10 +148,8 @@ export class KubeClient {
   /** Any request; refusals are answers. A server that is busy, as with a kind that is new to it, is asked again. */
   async request(sent: KubeRequest): Promise<KubeAnswer> {
     for (let tries = 1; tries < BUSY_TRIES_MAX; tries += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one try after the other
       const answer = await this.#requestOnce(sent);
       if (answer.status !== 429) return answer;
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await delay(BUSY_WAIT_MS);
     }
     return this.#requestOnce(sent);

@@ -58,10 +58,8 @@ export async function takeUser(
 ): Promise<TestUser> {
   const { folder, spareUsers, url, ca } = realCluster();
   for (const user of spareUsers.filter((each) => each.isAdmin === isAdmin)) {
-    // oxlint-disable-next-line no-await-in-loop -- the first free one
     if (await isFree(folder, user)) {
       const path = join(folder, `${user.name}.kubeconfig`);
-      // oxlint-disable-next-line no-await-in-loop -- the last step of the loop
       const kubeconfig = await writeKubeconfig(path, { url, ca, token: user.token });
       return { name: user.name, token: user.token, kubeconfig };
     }

@@ -102,7 +102,6 @@ export class GiteaClient {
     const deadline = Date.now() + 30_000;
     for (;;) {
       try {
-        // oxlint-disable-next-line no-await-in-loop -- until the check in the background is done
         await this.ask("POST", `/repos/${path}/pulls/${number}/merge`, { Do: "merge" });
         return;
       } catch (error) {
@@ -143,12 +142,10 @@ export class GiteaClient {
     const answer = await request(at, { headers: { authorization } });
     const tokens: unknown = await answer.body.json();
     for (const token of isJsonList(tokens) ? tokens : []) {
-      // oxlint-disable-next-line no-await-in-loop -- few
       const ended = await request(`${at}/${numberAt(token, "id")}`, {
         method: "DELETE",
         headers: { authorization },
       });
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await ended.body.dump();
       if (ended.statusCode >= 300) throw new Error(`a token of ${user}: ${ended.statusCode}`);
     }

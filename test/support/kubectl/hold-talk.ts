@@ -39,7 +39,6 @@ export async function holdTalk(
     await openNamespace(cluster, namespace);
     const said: (readonly string[])[] = [];
     for (const { command } of turns) {
-      // oxlint-disable-next-line no-await-in-loop -- a talk has an order
       said.push(await sayTurn(command, place));
     }
     return said;

@@ -44,11 +44,8 @@ export function serveBoats({ cluster }: FakeStack): void {
 /** So many passes, ten seconds apart. */
 export async function passes(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await fake.clock.pass(10_000);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await refreshTip(fake.stack);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await runPass(fake.stack, { isPreview: false });
   }
 }

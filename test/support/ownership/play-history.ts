@@ -17,12 +17,10 @@ export async function playHistory(
   for (const write of writes) {
     const asked = askedOf(write, live);
     try {
-      // oxlint-disable-next-line no-await-in-loop -- one write after the other: the record is of their order
       await send({ write, asked, target, live }, client);
     } catch (error) {
       if (!(error instanceof KubeRefusal && RACE_CODES.includes(error.status))) throw error;
     }
-    // oxlint-disable-next-line no-await-in-loop -- as above
     live = await client.get(target);
     noteWrite(record, { by: write.by, answer: live });
   }

@@ -46,7 +46,6 @@ export async function openInSync(
 ): Promise<TestStack> {
   const stack = await openTestStack({ config: [SHORT_WINDOW], ...options });
   for (const object of made) {
-    // oxlint-disable-next-line no-await-in-loop -- a few
     await create(stack, object);
   }
   await stack.commit(manifestFiles(...manifests));

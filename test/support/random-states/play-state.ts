@@ -79,7 +79,6 @@ export async function playState(seed: number, user: TestUser): Promise<PlayedSta
 async function makeBefore({ members, namespace }: DrawnState): Promise<void> {
   for (const [index, { isTheirs, drawn }] of members.entries()) {
     if (!isTheirs || !isServed(drawn.body)) continue;
-    // oxlint-disable-next-line no-await-in-loop -- one after the other, as they were drawn
     await makeTheirs(inNamespace(drawn.body, namespace), index % 2 === 0);
   }
 }
@@ -96,7 +95,6 @@ async function prepare(state: DrawnState, place: Place): Promise<void> {
   }
   for (const member of members.filter(({ drawn }) => isServed(drawn.body))) {
     const body = inNamespace(member.before ?? member.drawn.body, namespace);
-    // oxlint-disable-next-line no-await-in-loop -- one after the other, as they were drawn
     await disturbObject(member, body);
   }
   if (state.isSuspended) {
@@ -134,11 +132,8 @@ async function live({ stack }: Agent, state: DrawnState): Promise<void> {
 
 async function pass(stack: Stack, state: DrawnState): Promise<void> {
   for (let made = 0; made < state.passesMax; made += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await refreshTip(stack);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     const { looksAgain } = await runPass(stack, { isPreview: false });
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await untilAtRest(state);
     if (!looksAgain) return;
   }
@@ -151,12 +146,10 @@ async function runElastic({ namespace, members }: DrawnState): Promise<boolean> 
   );
   for (const { drawn } of wanted) {
     const target = targetOf(inNamespace(drawn.body, namespace));
-    // oxlint-disable-next-line no-await-in-loop -- one or two
     const found = await admin().find(target);
     if (found === undefined) continue;
     const version = textAt(found, "spec", "version") ?? "";
     const observedGeneration = numberAt(found, "metadata", "generation") ?? 0;
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await setElasticStatus(admin(), target, {
       version,
       health: "green",

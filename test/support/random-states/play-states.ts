@@ -76,7 +76,6 @@ export async function playStates(
 async function playUndisturbed(seed: number, user: TestUser): Promise<PlayedState> {
   let played = await playState(seed, user);
   for (let tries = 1; played.isDisturbed && tries < TRIES_MAX; tries += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one try after the other
     played = await playState(seed, user);
   }
   return played;

@@ -84,7 +84,6 @@ export async function openScene(): Promise<HealthScene> {
     }),
     async create(...objects) {
       for (const each of objects) {
-        // oxlint-disable-next-line no-await-in-loop -- in the order in which they need each other
         await admin().create(each);
         onTestFinished(async () => admin().delete(targetOf(each)));
       }

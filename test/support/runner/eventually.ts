@@ -16,14 +16,12 @@ export async function eventually<Value>(
   let last: unknown;
   while (Date.now() < deadline) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- waiting is the point
       const value = await check();
       if (value !== undefined && value !== false) return value;
       last = undefined;
     } catch (error) {
       last = error;
     }
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await delay(POLL_MS);
   }
   const why = last instanceof Error ? `: ${last.message}` : "";

@@ -18,7 +18,6 @@ export async function passUntil(
 /** Makes so many passes, to show that none of them does anything. */
 export async function passes(stack: TestStack, count: number): Promise<void> {
   for (let made = 0; made < count; made += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await stack.pass();
   }
 }

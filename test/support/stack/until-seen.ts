@@ -10,10 +10,8 @@ import type { TestStack } from "./test-stack.ts";
  */
 export async function untilSeen(stack: TestStack, ...targets: readonly Target[]): Promise<void> {
   for (const target of targets) {
-    // oxlint-disable-next-line no-await-in-loop -- each is there already, or soon
     const stored = await admin().get(target);
     const wanted = BigInt(resourceVersionOf(stored));
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await eventually(`the watch brings ${target.kind} ${target.name}`, () =>
       [...stack.stack.view.followings.values()].some((following) =>
         [...following.state().objects.values()].some(

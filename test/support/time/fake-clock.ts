@@ -39,7 +39,6 @@ export class FakeClock implements ClockPort {
       this.#timers.delete(next);
       this.#nowMs = Math.max(this.#nowMs, next.dueMs);
       next.callback();
-      // oxlint-disable-next-line no-await-in-loop -- timers ring one after the other
       await settle();
     }
     this.#nowMs = endMs;
@@ -58,7 +57,6 @@ const ROUNDS = 10;
 /** Lets everything go on that waits for no timer. */
 export async function settle(): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one round after the other
     await new Promise<void>((resolve) => {
       setImmediate(resolve);
     });

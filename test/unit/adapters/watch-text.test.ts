@@ -52,9 +52,7 @@ test("each change is taken, one at a time", async () => {
   const watched = watch("b");
   for (const text of ["12", "123", "1234"]) {
     const before = watched.calls();
-    // oxlint-disable-next-line no-await-in-loop -- one change after the other
     await writeFile(join(folder, "b"), text);
-    // oxlint-disable-next-line no-await-in-loop -- as above
     await eventually("it is taken", () => watched.calls() > before);
   }
   expect(watched.most()).toBe(1);

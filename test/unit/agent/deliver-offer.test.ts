@@ -25,7 +25,6 @@ describe("the pull request of a stack", () => {
   test("a storm makes one pull request, made anew at most once per reports.every", async () => {
     const world = await openOffering();
     for (let live = 2; live < 50; live += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await look(world, offered("x", { live: String(live) }));
     }
     expect(world.forge.changes).toHaveLength(2);
@@ -194,9 +193,7 @@ describe("the pull request of a stack", () => {
     const world = await openOffering();
     const { reads } = world.forge;
     for (let time = 0; time < 5; time += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await look(world);
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await world.clock.pass(EVERY_MS);
     }
     expect(world.forge.reads).toBe(reads);

@@ -51,7 +51,6 @@ describe("a hook", () => {
     const { desk, source, clock } = await openRung();
     for (let count = 0; count < 200; count += 1) {
       desk.ring([URL]);
-      // oxlint-disable-next-line no-await-in-loop -- a hook each five milliseconds
       await clock.pass(5);
     }
     await clock.pass(10_000);
@@ -85,7 +84,6 @@ describe("a hook", () => {
     };
     for (let count = 0; count < 50; count += 1) {
       desk.ring([URL]);
-      // oxlint-disable-next-line no-await-in-loop -- five hooks a second
       await clock.pass(200);
     }
     await clock.pass(60_000);

@@ -39,7 +39,6 @@ test.each(AFTER)(
       [offered("x", { live: "4" })],
     ];
     for (const drifts of stories) {
-      /* oxlint-disable no-await-in-loop -- one after the other */
       killAfter(world, after);
       await look(world, ...drifts);
       world = await startAnew(world);
@@ -47,7 +46,6 @@ test.each(AFTER)(
       // What a restart of this world closes counts as our own doing, so the next one waits.
       await world.clock.pass(20 * EVERY_MS);
       await look(world, ...drifts);
-      /* oxlint-enable no-await-in-loop */
       const open = world.forge.pulls.filter(({ state }) => state === "open");
       expect(open).toHaveLength(drifts.length);
     }

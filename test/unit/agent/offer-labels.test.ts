@@ -40,11 +40,8 @@ test("labels that were refused: the status says so and names the pull request, a
 test("labels that are refused for long: the pull request changes at its pace all the same", async () => {
   const world = await openUnlabelled();
   for (let live = 3; live < 20; live += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other
     await look(world, offered("x", { live: String(live) }));
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await world.clock.pass(RETRY_MS);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await settleOffer(world.stack);
   }
   const pushes = world.forge.changes.filter((each) => each.startsWith("push"));

@@ -14,9 +14,7 @@ describe("the pace of pull requests", () => {
     const world = await openOffering();
     for (let live = 2; live < 22; live += 1) {
       askForge(world.stack);
-      // oxlint-disable-next-line no-await-in-loop -- one after the other
       await look(world, offered("x", { live: String(live) }));
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await world.clock.pass(10_000);
     }
     await settleOffer(world.stack);
@@ -47,14 +45,12 @@ describe("the pace of pull requests", () => {
 test("a drift that comes and goes twenty times, and an agent that is started anew each time: at most six pull requests", async () => {
   let world = await openOffering();
   for (let time = 0; time < 20; time += 1) {
-    /* oxlint-disable no-await-in-loop -- one after the other */
     await look(world, offered("x"));
     await world.clock.pass(EVERY_MS);
     await settleOffer(world.stack);
     world = await startAnew(world);
     await world.clock.pass(EVERY_MS);
     await settleOffer(world.stack);
-    /* oxlint-enable no-await-in-loop */
   }
   expect(world.forge.pulls.length).toBeLessThanOrEqual(6);
   await look(world, offered("x"));
@@ -114,11 +110,8 @@ async function comeAndGo(
   see: (drifts: readonly OfferedDrift[]) => Promise<void>,
 ): Promise<void> {
   for (let time = 0; time < 288; time += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other
     await see(time % 2 === 0 ? [offered("x")] : []);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await world.clock.pass(EVERY_MS);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await settleOffer(world.stack);
   }
 }
@@ -142,9 +135,7 @@ test("what Git answered already, and is found by each look: the forge is asked o
   await look(world, held);
   const { reads } = world.forge;
   for (let time = 0; time < 5; time += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other
     await look(world, held);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await world.clock.pass(EVERY_MS);
   }
   expect(world.forge.reads).toBe(reads);

@@ -10,11 +10,8 @@ async function reopen(): Promise<FakeStack> {
   const before = openFakeStack();
   before.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await before.clock.pass(10_000);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await refreshTip(before.stack);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await runPass(before.stack, { isPreview: false });
   }
   return openFakeStack({ like: before });

@@ -54,7 +54,6 @@ describe("beside a stack of the config that is not open", () => {
     const asked = billing.requests.length;
     for (let pass = 0; pass < 20; pass += 1) {
       running.tick();
-      // oxlint-disable-next-line no-await-in-loop -- one pass after the other
       await fake.clock.pass(60_000);
     }
     expect(billing.requests).toHaveLength(asked);

@@ -101,7 +101,6 @@ test("passes in one second wait together for the status to be written", async ()
   await pass(fake);
   for (const value of ["7", "8"]) {
     edit(fake, `data: {x: '${value}'}`);
-    // oxlint-disable-next-line no-await-in-loop -- one pass after the other
     await runPass(fake.stack, { isPreview: false });
   }
   expect(fake.clock.delays().filter((delayMs) => delayMs <= 1_000)).toHaveLength(1);

@@ -20,7 +20,6 @@ describe("the pace of reverts", () => {
       const id = `ConfigMap/shop/${name}`;
       const live = fake.cluster.objects.get(keyFrom(id)) ?? {};
       fake.cluster.put(editObject(live, "kubectl-edit", { data: { x: "9" } }));
-      // oxlint-disable-next-line no-await-in-loop -- time goes on in steps
       await fake.clock.pass(100);
       const { data } = fake.cluster.objects.get(keyFrom(id)) ?? {};
       if (JSON.stringify(data) !== '{"x":"1"}') late.push(id);

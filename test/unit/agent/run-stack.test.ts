@@ -72,7 +72,6 @@ describe("runStack", () => {
       for (let round = 0; round < 200; round += 1) {
         const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
         fake.cluster.put(editObject(live, "rival", { data: { x: `r${round}` } }));
-        // oxlint-disable-next-line no-await-in-loop -- time goes on in steps
         await fake.clock.pass(100);
       }
       return writesOfA() - before;

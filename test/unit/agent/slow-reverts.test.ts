@@ -22,7 +22,6 @@ test("somebody who writes against every revert is answered five times at once, t
       const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
       fake.cluster.put(editObject(live, "rival", { data: { x: `r${second}` } }));
     }
-    // oxlint-disable-next-line no-await-in-loop -- time goes on in steps
     await fake.clock.pass(1_000);
     const contested = running.statuses.at(-1)?.fights.some((each) => each.contested);
     if (second > 10) conditions.add(String(contested));

@@ -21,11 +21,9 @@ export async function retryLedgerCommit(
   lost: string,
 ): Promise<string | undefined> {
   for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a try begins from what the last one lost to
     const tried = await attempt();
     if (tried.kind === "done") return tried.commit;
     const waitMs = Math.min(FIRST_WAIT_MS * 2 ** tries, WAIT_MAX_MS) * clock.random();
-    // oxlint-disable-next-line no-await-in-loop -- the wait is between two tries
     if (tries < TRIES_MAX) await wait(clock, waitMs);
   }
   throw new SourceError("lost-race", lost);

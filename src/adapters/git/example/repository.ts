@@ -83,7 +83,6 @@ async function makeRepository(
   await setConfig({ fs, dir, path: "user.name", value: AUTHOR.name });
   await setConfig({ fs, dir, path: "user.email", value: AUTHOR.email });
   for (const each of EXAMPLE_HISTORY) {
-    // oxlint-disable-next-line no-await-in-loop -- commits follow each other
     await commitFiles(dir, { message: each.message, files: filesOf(each, files) });
   }
 }

@@ -13,12 +13,10 @@ const SYMBOLIC_STEPS_MAX = 5;
 export async function readRef(gitdir: string, ref: string): Promise<string | undefined> {
   let name = ref;
   for (let step = 0; step < SYMBOLIC_STEPS_MAX; step += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a symbolic ref names the next one
     const text = await readTextFile(join(gitdir, name));
     const target = /^ref: (refs\/\S+)/.exec(text)?.[1];
     if (target === undefined || target.split("/").includes("..")) {
       const id = /^[0-9a-f]{40}(?=\s*$)/.exec(text)?.[0];
-      // oxlint-disable-next-line no-await-in-loop -- the last round
       return id ?? (await readPackedRefs(gitdir)).get(name);
     }
     name = target;

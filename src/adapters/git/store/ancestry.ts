@@ -30,7 +30,6 @@ async function search(
   for (const commit of seen) {
     if (commit === walk.wanted) return "found";
     if (seen.size > COMMITS_MAX) return "cut-off";
-    // oxlint-disable-next-line no-await-in-loop -- the next commits are known only from this one
     const parents = await readParents(commit);
     if (parents === undefined) isCutOff = true;
     for (const parent of parents ?? []) seen.add(parent);

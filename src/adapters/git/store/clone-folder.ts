@@ -28,7 +28,6 @@ export async function removeAbandoned(gitdir: string): Promise<void> {
   );
   for (const name of unfinished) {
     const path = join(parent, name);
-    // oxlint-disable-next-line no-await-in-loop -- one at most, after a crash
     if (await isAbandoned(path)) await rm(path, { recursive: true, force: true });
   }
 }

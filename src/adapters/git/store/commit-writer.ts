@@ -166,7 +166,6 @@ async function writeFolder(
   for (const [segment, content] of wanted) {
     const name = bytesOf(segment);
     const present = old.find((entry) => entry.name === name);
-    // oxlint-disable-next-line no-await-in-loop -- a handful of files
     replaced.set(name, await writeEntry(writing, { name, present, content }));
   }
   const kept = old.filter(({ name }) => !replaced.has(name));

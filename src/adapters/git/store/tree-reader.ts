@@ -75,7 +75,6 @@ export class TreeReader {
           `the tree has more than ${FOLDERS_MAX} folders or is deeper than ${DEPTH_MAX}, at ${folder.prefix.slice(0, 200)}`,
         );
       }
-      // oxlint-disable-next-line no-await-in-loop -- stops as soon as a limit is reached
       const entries = await this.#read(folder);
       for (const { kind, name, oid } of entries) {
         const path = `${folder.prefix}${name}`;

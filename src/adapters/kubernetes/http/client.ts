@@ -66,13 +66,11 @@ export class HttpClient {
    */
   async send(request: ApiRequest): Promise<ApiAnswer> {
     for (let tries = 1; ; tries += 1) {
-      // oxlint-disable-next-line no-await-in-loop -- one try after the other
       const answer = await this.#sendAuthorized(request);
       const isBusy =
         answer.status === 429 || (answer.status === 503 && answer.retryAfterMs !== undefined);
       const waitMs = answer.retryAfterMs ?? BUSY_WAIT_MS_MAX;
       if (!isBusy || tries === BUSY_TRIES_MAX || waitMs > BUSY_WAIT_MS_MAX) return answer;
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await delay(waitMs, undefined, { ref: false });
     }
   }

@@ -36,7 +36,6 @@ const WALKS_MAX = 3;
  */
 export async function listPages(client: HttpClient, request: ListRequest): Promise<Listed> {
   for (let walk = 1; ; walk += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a new walk only after the last one expired
     const listed = await walkPages(client, request);
     if (listed !== "expired") return listed;
     if (walk === WALKS_MAX) {
@@ -52,7 +51,6 @@ async function walkPages(client: HttpClient, request: ListRequest): Promise<List
   const items: JsonObject[] = [];
   let next = "";
   for (let page = 0; page < PAGES_MAX; page += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a page names the next one
     const body = await getPage(client, request, next);
     if (body === "expired") return "expired";
     for (const item of listAt(body, "items")) {

@@ -124,9 +124,7 @@ export class FollowedSelection implements Following {
 
   async #run(): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      // oxlint-disable-next-line no-await-in-loop -- one list or watch after the other
       const waitMs = await this.#look();
-      // oxlint-disable-next-line no-await-in-loop -- as above
       await this.#pause(waitMs);
     }
   }

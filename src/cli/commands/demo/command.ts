@@ -102,7 +102,6 @@ async function playActs(playing: Playing, signal: AbortSignal): Promise<string |
   for (const { title, play } of ACTS) {
     if (signal.aborted) return STOPPED;
     playing.narrator.title(title);
-    // oxlint-disable-next-line no-await-in-loop -- one act after the other
     const wrong = await Promise.race([
       play(playing),
       stopped,

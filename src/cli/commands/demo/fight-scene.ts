@@ -21,7 +21,6 @@ export async function playFight(playing: Playing): Promise<undefined> {
   await narrator.say(BEFORE);
   narrator.mark();
   for (let count = 1; count <= WRITES; count += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- each write answers the revert of the one before
     const tookMs = await writeAndWait(playing, {
       manager: MANAGER,
       patch: { spec: { replicas: 1 } },
@@ -33,7 +32,6 @@ export async function playFight(playing: Playing): Promise<undefined> {
         text: `${MANAGER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
       },
     ]);
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await pause(BETWEEN_MS);
   }
   narrator.show([]);

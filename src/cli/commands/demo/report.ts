@@ -16,10 +16,8 @@ export async function readReport(playing: Playing, manager: string): Promise<Sho
   const { branch, path } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   for (;;) {
-    // oxlint-disable-next-line no-await-in-loop -- one look after the other
     const text = (await ports.ledger.readFiles([markdown])).get(markdown) ?? "";
     if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await playing.pause(LOOK_MS);
   }
 }

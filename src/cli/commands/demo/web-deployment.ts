@@ -18,9 +18,7 @@ export async function writeAndWait(
   const before = await readWebSpec(playing);
   await stage.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
   const writtenAtMs = now();
-  // oxlint-disable-next-line no-await-in-loop -- one look after the other; the act's deadline ends it
   while (!isJsonEqual(await readWebSpec(playing), before)) {
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await pause(LOOK_MS);
   }
   return now() - writtenAtMs;

@@ -17,7 +17,6 @@ export async function keepRunning(
 ): Promise<number> {
   let loaded: LoadedConfig | undefined = first;
   while (loaded !== undefined && !outside.signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- one configuration after the other
     loaded = await runOnce(options, loaded, outside);
   }
   outside.log.info("stopped; the next start resumes from the saved state");

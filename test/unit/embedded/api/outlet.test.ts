@@ -39,7 +39,6 @@ test("a client gets the next piece when it has taken the one before, and all of 
   expect(pieces.map(({ length }) => length)).toEqual([64 * 1024]);
   expect(outlet.unreadBytes).toBe(151 * 1024);
   while (!connection.writableFinished) {
-    // oxlint-disable-next-line no-await-in-loop -- a client that reads
     await read();
   }
   expect(Buffer.concat(pieces)).toEqual(Buffer.concat([first, second]));
@@ -106,7 +105,6 @@ test("an answer that nobody has read for ten seconds goes as well, one that is b
   expect(backlog.makeRoom()).toBe(false);
   vi.advanceTimersByTime(9000);
   for (let piece = 0; piece < 20; piece += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- a client that reads
     await slow.read();
   }
   vi.advanceTimersByTime(2000);
@@ -123,7 +121,6 @@ test("a client that takes a piece every nine seconds does not keep an answer for
   for (let piece = 0; piece < 2; piece += 1) {
     vi.advanceTimersByTime(9000);
     seen.push(outlet.isExpendable);
-    // oxlint-disable-next-line no-await-in-loop -- a client that reads
     await read();
   }
   expect(seen).toEqual([false, true]);
@@ -135,7 +132,6 @@ test("an answer that is written in parts is no slower to take for the time betwe
   const outlet = new Outlet(connection, openBacklog());
   for (let part = 0; part < 5; part += 1) {
     outlet.send(Buffer.alloc(MIB / 32));
-    // oxlint-disable-next-line no-await-in-loop -- a client that reads
     await read();
     vi.advanceTimersByTime(9000);
   }

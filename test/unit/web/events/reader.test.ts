@@ -26,7 +26,6 @@ function slowReader(knownId = ""): {
       const done = release;
       release = undefined;
       done();
-      // oxlint-disable-next-line no-await-in-loop -- what is taken makes room for the next
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
