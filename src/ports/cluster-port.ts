@@ -1,3 +1,4 @@
+import type { Operation } from "fast-json-patch";
 import type { ClusterErrorCode } from "../core/base/errors.ts";
 import type { SeenEdit } from "../core/drift/seen-edits.ts";
 import type { JsonObject } from "../core/object/json.ts";
@@ -93,11 +94,7 @@ export interface ApplyAnswer {
 }
 
 /** One RFC 6902 operation. */
-export interface JsonPatchOperation {
-  readonly op: "replace" | "add" | "remove";
-  readonly path: string;
-  readonly value?: unknown;
-}
+export type JsonPatchOperation = Operation;
 
 /** What people must know about one object, as a Kubernetes Event. Never holds a value of a Secret. */
 export interface ClusterEvent {

@@ -16,31 +16,26 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** What the embedded cluster may know of the core: words and syntax, nothing that decides. The real API server judges it. */
 const EMBEDDED_CORE = ["core/base", "core/object", "core/manifest", "core/ownership"];
 
-/**
- * The parts of the embedded cluster, lowest first: which folder may import which. `words` are the files beside the folders, but
- * for the joiners, which put the parts together and are imported by nobody else.
- */
+/** Which folder of the embedded cluster may import which. `root` stands for the files that wire them together. */
 const EMBEDDED_PARTS: Readonly<Record<string, readonly string[]>> = {
-  words: [],
-  store: ["words"],
-  schema: ["words"],
-  ownership: ["words", "schema"],
-  tables: ["words", "schema"],
-  kinds: ["words", "store", "schema", "tables"],
-  requests: ["words", "store", "schema", "ownership", "tables", "kinds"],
-  api: ["words", "store", "schema", "tables", "kinds", "requests"],
-  controllers: ["words", "store", "kinds", "requests"],
-  joiners: ["words", "store", "kinds", "requests", "api", "controllers"],
+  base: [],
+  store: ["base"],
+  schema: ["base"],
+  ownership: ["base", "schema"],
+  tables: ["base", "schema"],
+  kinds: ["base", "store", "schema", "tables"],
+  requests: ["base", "store", "schema", "ownership", "tables", "kinds"],
+  api: ["base", "store", "schema", "tables", "kinds", "requests"],
+  controllers: ["base", "store", "kinds", "requests"],
+  root: ["base", "store", "kinds", "requests", "api", "controllers"],
 };
-
-const EMBEDDED_JOINERS = ["open-embedded.ts", "seed-cluster.ts", "start-embedded-cluster.ts"];
 
 /** What the core may take from npm: pure libraries that neither read nor write anything. */
 const CORE_LIBRARIES = ["yaml", "semver", "zod", "ignore", "fast-json-patch", "diff"];
 
 const ROOT = join(import.meta.dirname, "../..");
 const SRC = join(ROOT, "src");
-const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)";/gm;
+const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
 function layerOf(file: string): string {
   return relative(SRC, file).split("/")[0] ?? "";
@@ -49,12 +44,13 @@ function layerOf(file: string): string {
 /** Which part of the embedded cluster a file belongs to. */
 function partOf(file: string): string {
   const [folder = "", ...below] = relative(join(SRC, "embedded"), file).split("/");
-  if (below.length > 0) return folder;
-  return EMBEDDED_JOINERS.includes(folder) ? "joiners" : "words";
+  return below.length > 0 ? folder : "root";
 }
 
 function importsOf(file: string): string[] {
-  return [...readFileSync(file, "utf8").matchAll(IMPORTED)].map(([, path = ""]) => path);
+  return [...readFileSync(file, "utf8").matchAll(IMPORTED)].map(
+    ([, path, lazy = ""]) => path ?? lazy,
+  );
 }
 
 function relativeImportsOf(file: string): string[] {
@@ -83,6 +79,37 @@ test.each(layered.map((file) => relative(SRC, file)))(
     expect(foreign.map((target) => relative(SRC, target))).toEqual([]);
   },
 );
+
+test("folders import each other in no cycle, not even for types", () => {
+  const imports = new Map<string, Map<string, string>>();
+  for (const file of files.filter((each) => layerOf(each) !== "agent")) {
+    const targets = imports.get(dirname(file)) ?? new Map<string, string>();
+    for (const target of relativeImportsOf(file)) {
+      targets.set(dirname(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
+    }
+    targets.delete(dirname(file));
+    imports.set(dirname(file), targets);
+  }
+  const cycles: string[][] = [];
+  const visited = new Set<string>();
+  function visit(folder: string, path: readonly string[], reasons: readonly string[]): void {
+    if (path.includes(folder)) cycles.push(reasons.slice(path.indexOf(folder)));
+    if (visited.has(folder)) return;
+    visited.add(folder);
+    for (const [target, reason] of imports.get(folder) ?? []) {
+      visit(target, [...path, folder], [...reasons, reason]);
+    }
+  }
+  for (const folder of imports.keys()) visit(folder, [], []);
+  expect(cycles).toEqual([]);
+});
+
+test("the core never reads the clock", () => {
+  const reading = files.filter(
+    (file) => layerOf(file) === "core" && /\bDate(\(\)|\.now)/.test(readFileSync(file, "utf8")),
+  );
+  expect(reading.map((file) => relative(SRC, file))).toEqual([]);
+});
 
 test("the embedded cluster takes from the core nothing that decides", () => {
   const taken = files

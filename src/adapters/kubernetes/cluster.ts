@@ -1,5 +1,5 @@
 import { ClusterError } from "../../core/base/errors.ts";
-import { type Json, type JsonObject, textAt } from "../../core/object/json.ts";
+import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import { groupOf, type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
@@ -162,7 +162,7 @@ export class KubernetesCluster implements ClusterPort {
     const answer = await this.#write(ref, {
       method: "PATCH",
       path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query({})}`,
-      body: patch.map(renderOperation),
+      body: patch.map((operation) => ({ ...operation })),
       contentType: "application/json-patch+json",
     });
     return answer.body;
@@ -282,10 +282,4 @@ function refusalOf(answer: ApiAnswer, { id }: ObjectRef): ClusterError {
     what: objectKey(id),
     isSecret: id.group === "" && id.kind === "Secret",
   });
-}
-
-/** The value is JSON: it was read from the server or made of what was. */
-function renderOperation({ op, path, value }: JsonPatchOperation): JsonObject {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the port's type says less than its contract
-  return value === undefined ? { op, path } : { op, path, value: value as Json };
 }

@@ -1,3 +1,4 @@
+import { unescapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import {
   isJsonEqual,
@@ -61,7 +62,7 @@ export function parsePath(text: string): readonly PathElement[] | undefined {
   const elements = text
     .slice(1)
     .split("/")
-    .map((segment) => parseSegment(segment.replaceAll("~1", "/").replaceAll("~0", "~")));
+    .map((segment) => parseSegment(unescapePathComponent(segment)));
   return elements.every((element) => element !== undefined) ? elements : undefined;
 }
 

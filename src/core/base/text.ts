@@ -1,5 +1,3 @@
-import type { Step } from "../object/json.ts";
-
 /**
  * Orders text by Unicode code points, which is the order of its UTF-8 bytes and so the order of the API server.
  * JavaScript's own `<` compares UTF-16 units and puts U+FFFD after an emoji.
@@ -53,11 +51,11 @@ function escapeOf(character: string): string {
 }
 
 /** A path into a manifest as people write it: `spec.containers[0].env`, `metadata.labels["a.b/c"]`. */
-export function pathText(steps: readonly Step[]): string {
+export function pathText(steps: readonly (string | number)[]): string {
   return steps.map(stepText).join("").replace(/^\./, "");
 }
 
-function stepText(step: Step): string {
+function stepText(step: string | number): string {
   if (typeof step === "number") return `[${String(step)}]`;
   return /^[A-Za-z_][\w-]{0,99}$/.test(step) ? `.${step}` : `[${quoted(step)}]`;
 }

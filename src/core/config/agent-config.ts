@@ -5,7 +5,6 @@ import type { VersionPath } from "../graph/declared-version.ts";
 import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
-import type { SubstituteConfig } from "./parsing/substitute.ts";
 
 /** The normalised configuration. Times are milliseconds; paths are as written, relative to the file. */
 export interface AgentConfig {
@@ -198,4 +197,15 @@ export interface SourceConfig extends SourceRef {
   readonly tokenFile: string | undefined;
   readonly tokenEnv: string | undefined;
   readonly caFile: string | undefined;
+}
+
+/** `stacks[].substitute` */
+interface SubstituteConfig {
+  readonly vars: Readonly<Record<string, string>>;
+  readonly from: readonly {
+    readonly kind: "ConfigMap" | "Secret";
+    readonly name: string;
+    readonly namespace?: string | undefined;
+    readonly optional: boolean;
+  }[];
 }

@@ -1,3 +1,4 @@
+import { escapePathComponent } from "fast-json-patch";
 import { utf8Size } from "../base/encoding.ts";
 import { maskCredentials, showText } from "../base/masking.ts";
 import {
@@ -96,7 +97,7 @@ function cutText(text: string, sizeBytes: number): string {
 /** What may be shown of a path: an item of a set list is part of it. In a pointer the slashes of a URL are written otherwise. */
 export function showPath(pointer: string): string {
   const steps = pointerSegments(pointer).map(
-    (step) => `/${maskCredentials(step).replaceAll("~", "~0").replaceAll("/", "~1")}`,
+    (step) => `/${escapePathComponent(maskCredentials(step))}`,
   );
   return showText(steps.join(""));
 }

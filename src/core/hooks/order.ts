@@ -1,27 +1,10 @@
 import { groupBy } from "../base/group-by.ts";
 import { compareText } from "../base/text.ts";
-import { type Edge, makeEdge } from "../graph/model/edge.ts";
+import { type Edge, type HookOrder, makeEdge, type Slot } from "../graph/model/edge.ts";
 import { isFoundByLabels } from "../graph/structure/edges.ts";
-import { type Hook, waveOf } from "../manifest/hook-annotations.ts";
+import { waveOf } from "../manifest/hook-annotations.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
-
-/** An object's position in a rollout. A stage is one weight or wave of one phase. */
-interface Slot {
-  readonly key: ObjectKey;
-  readonly id: ObjectId;
-  readonly hook: Hook | undefined;
-  readonly stage: number;
-}
-
-export interface HookOrder {
-  /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
-  readonly stages: readonly (readonly Slot[])[];
-  /** Main objects that are applied early because a hook needs them. */
-  readonly early: ReadonlySet<ObjectKey>;
-  /** The edges of the graph without those of `findHookEdges`. */
-  readonly edges: readonly Edge[];
-}
 
 const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
 

@@ -1,16 +1,11 @@
+import type { Operation } from "fast-json-patch";
+import { escapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { hasPath } from "./fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import type { FieldPath } from "./fields/path.ts";
-
-/** One operation of the JSON patch that lets an object go. */
-interface LetGoOperation {
-  readonly op: "replace" | "remove";
-  readonly path: string;
-  readonly value?: Json;
-}
 
 interface LetGoInput {
   /** The object as read. */
@@ -27,7 +22,7 @@ interface LetGoInput {
  *
  * @returns one JSON patch, guarded by the resourceVersion read (a race answers 409); empty when nothing of it is ours.
  */
-export function planLetGo(input: LetGoInput): readonly LetGoOperation[] {
+export function planLetGo(input: LetGoInput): readonly Operation[] {
   const { live } = input;
   const operations = [...removeMarks(live), ...leaveEntries(input)];
   if (operations.length === 0) return [];
@@ -36,7 +31,7 @@ export function planLetGo(input: LetGoInput): readonly LetGoOperation[] {
 }
 
 /** What the pod template was given stays: taking it away would roll the pods. */
-function removeMarks(live: JsonObject): readonly LetGoOperation[] {
+function removeMarks(live: JsonObject): readonly Operation[] {
   return [
     ...keysOf(live, "labels").filter(isOurLabel).map(markAt("labels")),
     ...keysOf(live, "annotations").filter(isOurAnnotation).map(markAt("annotations")),
@@ -61,11 +56,11 @@ function isOurAnnotation(key: string): boolean {
 }
 
 function markAt(field: "labels" | "annotations"): (key: string) => string {
-  return (key) => `/metadata/${field}/${escapeKey(key)}`;
+  return (key) => `/metadata/${field}/${escapePathComponent(key)}`;
 }
 
 /** By the raw text: an entry of ours goes also when its fields cannot be read. */
-function leaveEntries({ live, managers, time }: LetGoInput): readonly LetGoOperation[] {
+function leaveEntries({ live, managers, time }: LetGoInput): readonly Operation[] {
   const list = listAt(live, "metadata", "managedFields");
   const own = list.filter((raw) => isOwn(raw, managers));
   if (own.length === 0) return [];
@@ -83,10 +78,6 @@ function isOwn(raw: Json, managers: readonly string[]): boolean {
     textAt(raw, "operation") === "Apply" &&
     (textAt(raw, "subresource") ?? "") === ""
   );
-}
-
-function escapeKey(key: string): string {
-  return key.replaceAll("~", "~0").replaceAll("/", "~1");
 }
 
 /** The field manager of the mark. */

@@ -1,3 +1,4 @@
+import type { ReplaceOperation } from "fast-json-patch";
 import { type Json, type JsonObject, listAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { rebasePaths, type VersionReadings } from "./api-versions.ts";
@@ -37,11 +38,7 @@ export interface TransferInput {
 }
 
 /** One operation of the JSON patch that transfers ownership. */
-export interface TransferOperation {
-  readonly op: "replace";
-  readonly path: string;
-  readonly value: Json;
-}
+export type TransferOperation = ReplaceOperation<Json>;
 
 export interface TransferPlan {
   /** One JSON patch, guarded by the resourceVersion read (a race answers 409); empty when nothing moves. */

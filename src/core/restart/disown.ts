@@ -1,3 +1,4 @@
+import type { Operation } from "fast-json-patch";
 import { isJsonObject, type Json, type JsonObject, listAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 
@@ -35,21 +36,11 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
   return isItsForm && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
 }
 
-/** One operation of the JSON patch. */
-export interface DisownOperation {
-  readonly op: "replace" | "remove";
-  readonly path: string;
-  readonly value?: unknown;
-}
-
 /**
  * Takes these of Wave's references away and leaves all others as they are, in their order: one JSON patch, guarded by the
  * resourceVersion read (a race answers 409).
  */
-export function planDisown(
-  source: JsonObject,
-  uids: ReadonlySet<string>,
-): readonly DisownOperation[] {
+export function planDisown(source: JsonObject, uids: ReadonlySet<string>): readonly Operation[] {
   const left = listAt(source, "metadata", "ownerReferences").filter(
     (each) => !uids.has(asWaveOwner(each)?.uid ?? ""),
   );

@@ -17,7 +17,7 @@ export interface ResourceRow {
 }
 
 /** Seen from `src` and from `dist`: only the source folder holds the table. */
-const TABLE = new URL("../../../src/embedded/kinds/resources.json", import.meta.url);
+const TABLE = new URL("./resources.json", import.meta.url);
 
 const ALL_VERBS = [
   "create",

@@ -30,8 +30,7 @@ export interface KubernetesTypes {
   readonly names: readonly string[];
 }
 
-/** The same place seen from `src/` and from `dist/`: the compiler does not copy JSON. */
-const TABLE = new URL("../../../src/embedded/schema/kubernetes-types.json", import.meta.url);
+const TABLE = new URL("./kubernetes-types.json", import.meta.url);
 
 const META = "io.k8s.apimachinery.pkg.apis.meta.v1";
 const EXTENSIONS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1";

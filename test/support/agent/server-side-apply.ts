@@ -1,6 +1,6 @@
+import jsonPatch, { type Operation } from "fast-json-patch";
 import {
   isJsonEqual,
-  isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -162,29 +162,20 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
   };
 }
 
-/** The live object after the JSON patch of a transfer, which replaces ownership as a whole, or of one that takes an annotation away. */
-export function patchOwners(live: JsonObject, patch: readonly PatchOperation[]): JsonObject {
-  const gone = patch
-    .find(({ op }) => op === "remove")
-    ?.path.split("/")
-    .at(-1);
-  if (gone !== undefined) {
-    const annotations = { [gone.replaceAll("~1", "/")]: null };
-    return editObject(live, "lockstep", { metadata: { annotations } });
-  }
-  const owners = patch.find(({ path }) => path === "/metadata/managedFields")?.value;
-  if (!isJsonList(owners)) throw new Error("the patch does not replace managedFields");
-  const metadata = objectAt(live, "metadata") ?? {};
-  return {
-    ...live,
-    metadata: { ...metadata, managedFields: owners, resourceVersion: nextVersion() },
-  };
-}
-
-interface PatchOperation {
-  readonly op?: string;
-  readonly path: string;
-  readonly value?: unknown;
+/** The live object after a JSON patch. Throws if the patch is invalid for it. */
+export function patchOwners(live: JsonObject, patch: readonly Operation[]): JsonObject {
+  const patched = jsonPatch.applyPatch(live, [...patch], true, false).newDocument;
+  const kept = objectAt(patched, "metadata", "annotations") ?? {};
+  const removed = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(
+    (key) => !(key in kept),
+  );
+  const metadata = { ...objectAt(patched, "metadata"), resourceVersion: nextVersion() };
+  if (removed.length === 0) return { ...patched, metadata };
+  // The server also drops a removed field from managedFields, which `editObject` models.
+  const annotations = objectAt(live, "metadata", "annotations") ?? {};
+  return editObject({ ...patched, metadata: { ...metadata, annotations } }, "lockstep", {
+    metadata: { annotations: Object.fromEntries(removed.map((key) => [key, null])) },
+  });
 }
 
 /** A conflict as the server sees it: another uid or resourceVersion than those the body carries. */

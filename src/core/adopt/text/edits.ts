@@ -1,6 +1,5 @@
 import { isMap, isSeq } from "yaml";
 import { isJsonObject, type Json, valueAt } from "../../object/json.ts";
-import type { UnadoptedReason } from "../adoption.ts";
 import type { OpenDocument, OpenText } from "./document.ts";
 import { addItem, addMember, removeMember, removeOnlyInFlow, reorderItems } from "./members.ts";
 import { hasTag } from "./node-span.ts";
@@ -9,10 +8,12 @@ import { overrideAlias, replaceNode } from "./replacement.ts";
 import { type TextChange, withChange } from "./text-change.ts";
 import { type Splice, spliced } from "./text-lines.ts";
 
+type EditRefusal = "merged" | "no-safe-edit" | "not-in-file" | "tagged";
+
 /** The text with a change made, not yet read back; or why it cannot be made. */
 type EditedText =
   | { readonly kind: "edited"; readonly text: string }
-  | { readonly kind: "refused"; readonly reason: UnadoptedReason };
+  | { readonly kind: "refused"; readonly reason: EditRefusal };
 
 /** Makes one change of one document, by replacing the smallest pieces of its text. */
 export function editText(open: OpenText, document: OpenDocument, change: TextChange): EditedText {
@@ -33,7 +34,7 @@ interface Job {
   readonly change: TextChange;
 }
 
-type Splices = readonly Splice[] | UnadoptedReason;
+type Splices = readonly Splice[] | EditRefusal;
 
 function splicesOf(traced: Traced, job: Job): Splices {
   switch (traced.kind) {

@@ -41,5 +41,3 @@ export const substituteConfig = section({
     })
     .default([]),
 });
-
-export type SubstituteConfig = z.output<typeof substituteConfig>;

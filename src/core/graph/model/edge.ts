@@ -1,6 +1,6 @@
 import semver from "semver";
 import type { Problem } from "../../base/problem.ts";
-import type { HookOrder } from "../../hooks/order.ts";
+import type { Hook } from "../../manifest/hook-annotations.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 
@@ -179,4 +179,21 @@ function compareKeyed(a: Keyed, b: Keyed): number {
 function compareTexts(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
+}
+
+/** An object's position in a rollout. A stage is one weight or wave of one phase. */
+export interface Slot {
+  readonly key: ObjectKey;
+  readonly id: ObjectId;
+  readonly hook: Hook | undefined;
+  readonly stage: number;
+}
+
+export interface HookOrder {
+  /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
+  readonly stages: readonly (readonly Slot[])[];
+  /** Main objects that are applied early because a hook needs them. */
+  readonly early: ReadonlySet<ObjectKey>;
+  /** The edges of the graph without those of `findHookEdges`. */
+  readonly edges: readonly Edge[];
 }

@@ -1,3 +1,4 @@
+import { escapePathComponent } from "fast-json-patch";
 import { compareText } from "../../base/text.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { parseJsonText } from "../../object/json-text.ts";
@@ -169,7 +170,7 @@ function compareMembers(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Jso
  * be ambiguous between brackets is written as a JSON string, and so is a field name that begins with a bracket.
  */
 export function formatPath(path: FieldPath): string {
-  return path.map((element) => `/${escapePointer(formatElement(element))}`).join("");
+  return path.map((element) => `/${escapePathComponent(formatElement(element))}`).join("");
 }
 
 function formatElement(element: PathElement): string {
@@ -196,10 +197,3 @@ function formatAtom(value: Json): string {
 const PLAIN = /^[^\s[\]{}",=]+$/;
 /** Text that would be read as a number, a boolean or null. */
 const JSON_WORD = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
-
-/** @see https://www.rfc-editor.org/rfc/rfc6901#section-3 */
-function escapePointer(segment: string): string {
-  // Nearly all are plain.
-  if (!segment.includes("~") && !segment.includes("/")) return segment;
-  return segment.replaceAll("~", "~0").replaceAll("/", "~1");
-}

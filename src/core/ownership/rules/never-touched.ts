@@ -1,3 +1,4 @@
+import { escapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../base/control-keys.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
@@ -18,7 +19,7 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
   if (options.revert.some((pattern) => matchesPattern(pattern, path))) return false;
   return (
     patternsOf(kindKey(id), rootOf(path)).some((pattern) => matchesPattern(pattern, path)) ||
-    options.labels.some((label) => path === `/metadata/labels/${escapeKey(label)}`)
+    options.labels.some((label) => path === `/metadata/labels/${escapePathComponent(label)}`)
   );
 }
 
@@ -106,14 +107,14 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   {
     kinds: undefined,
     paths: Object.values(CONTROL_KEYS).flatMap((key) => [
-      `/metadata/labels/${escapeKey(key)}`,
-      `/metadata/annotations/${escapeKey(key)}`,
+      `/metadata/labels/${escapePathComponent(key)}`,
+      `/metadata/annotations/${escapePathComponent(key)}`,
     ]),
   },
   // What a workload that was let go was given for its Secrets and ConfigMaps: taking it back would roll its pods.
   {
     kinds: undefined,
-    paths: inTemplates(`/metadata/annotations/${escapeKey(CONTROL_PREFIXES.content)}*`),
+    paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`),
   },
   // `kubectl rollout restart`: taking it back in the middle repeats the rollout (k9s#3285).
   {
@@ -244,8 +245,4 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
 
 function inTemplates(path: string): readonly string[] {
   return TEMPLATES.map((template) => `${template}${path}`);
-}
-
-function escapeKey(key: string): string {
-  return key.replaceAll("~", "~0").replaceAll("/", "~1");
 }

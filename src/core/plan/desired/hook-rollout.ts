@@ -1,5 +1,5 @@
-import { type Edge, mergeEdges, pairOf } from "../../graph/model/edge.ts";
-import { findHookEdges, type HookOrder } from "../../hooks/order.ts";
+import { type Edge, type HookOrder, mergeEdges, pairOf } from "../../graph/model/edge.ts";
+import { findHookEdges } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
 import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
 import type { Hook } from "../../manifest/hook-annotations.ts";

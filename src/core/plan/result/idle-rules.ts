@@ -1,3 +1,4 @@
+import { escapePathComponent } from "fast-json-patch";
 import type { Lint } from "../../manifest/manifest.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
@@ -105,10 +106,6 @@ function hasPlace(here: Json, [segment, ...rest]: readonly string[]): boolean {
   }
   if (!isJsonObject(here)) return false;
   return Object.keys(here).some(
-    (key) => matchesSegment(segment, escapeKey(key)) && hasPlace(here[key] ?? null, rest),
+    (key) => matchesSegment(segment, escapePathComponent(key)) && hasPlace(here[key] ?? null, rest),
   );
-}
-
-function escapeKey(key: string): string {
-  return key.replaceAll("~", "~0").replaceAll("/", "~1");
 }

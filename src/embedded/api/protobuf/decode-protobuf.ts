@@ -5,7 +5,6 @@ import type { KubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { readFields, WireError, type WireField } from "./proto-reader.ts";
 
-/** The same place seen from `src/` and from `dist/`: the compiler does not copy JSON. */
 const TABLE = new URL("./wire-fields.json", import.meta.url);
 
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);

@@ -1,3 +1,5 @@
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+
 /** One field of a message as it lies on the wire. */
 export type WireField = { readonly number: number } & (
   | { readonly kind: "varint"; readonly value: bigint }
@@ -10,8 +12,6 @@ export class WireError extends Error {
   override readonly name = "WireError";
 }
 
-const VARINT_BYTES_MAX = 10;
-
 /**
  * The fields of a message in their order.
  * @throws {WireError} when it ends too early or uses what Kubernetes does not.
@@ -19,43 +19,26 @@ const VARINT_BYTES_MAX = 10;
  */
 export function readFields(message: Buffer): readonly WireField[] {
   const fields: WireField[] = [];
-  let at = 0;
-  while (at < message.length) {
-    const [tag, afterTag] = readVarint(message, at);
-    const number = Number(tag >> 3n);
-    const [field, next] = readValue(message, { at: afterTag, number, type: Number(tag & 7n) });
-    fields.push(field);
-    at = next;
+  const reader = new BinaryReader(message);
+  try {
+    while (reader.pos < reader.len) fields.push(readField(reader));
+  } catch (cause) {
+    if (cause instanceof WireError) throw cause;
+    // The API server's messages.
+    throw new WireError(
+      cause instanceof RangeError ? "unexpected EOF" : "proto: integer overflow",
+      { cause },
+    );
   }
   return fields;
 }
 
-function readValue(
-  message: Buffer,
-  { at, number, type }: { readonly at: number; readonly number: number; readonly type: number },
-): readonly [WireField, number] {
-  if (type === 0) {
-    const [value, next] = readVarint(message, at);
-    return [{ number, kind: "varint", value: BigInt.asIntN(64, value) }, next];
-  }
-  if (type === 1) {
-    if (at + 8 > message.length) throw new WireError("unexpected EOF");
-    return [{ number, kind: "double", value: message.readDoubleLE(at) }, at + 8];
-  }
-  if (type !== 2) throw new WireError(`proto: illegal wireType ${type}`);
-  const [length, start] = readVarint(message, at);
-  const end = start + Number(length);
-  if (end > message.length) throw new WireError("unexpected EOF");
-  return [{ number, kind: "bytes", value: message.subarray(start, end) }, end];
-}
-
-function readVarint(message: Buffer, from: number): readonly [bigint, number] {
-  let value = 0n;
-  for (let index = 0; index < VARINT_BYTES_MAX; index += 1) {
-    const byte = message[from + index];
-    if (byte === undefined) throw new WireError("unexpected EOF");
-    value |= BigInt(byte & 0x7f) << BigInt(7 * index);
-    if (byte < 0x80) return [value, from + index + 1];
-  }
-  throw new WireError("proto: integer overflow");
+function readField(reader: BinaryReader): WireField {
+  const tag = reader.uint32();
+  const number = tag >>> 3;
+  const type: WireType = tag & 7;
+  if (type === WireType.Varint) return { number, kind: "varint", value: BigInt(reader.int64()) };
+  if (type === WireType.Bit64) return { number, kind: "double", value: reader.double() };
+  if (type !== WireType.LengthDelimited) throw new WireError(`proto: illegal wireType ${type}`);
+  return { number, kind: "bytes", value: Buffer.from(reader.bytes()) };
 }

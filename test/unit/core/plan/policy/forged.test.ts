@@ -15,7 +15,7 @@ import {
 const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const elsewhere = manifest("ConfigMap/shop/a", { rest: "data: {x: 'from another commit'}" });
 const live = appliedAt(a, NEW);
-const reset = patchOwners(live, [{ path: "/metadata/managedFields", value: [] }]);
+const reset = patchOwners(live, [{ op: "replace", path: "/metadata/managedFields", value: [] }]);
 const atOther = byEve(`annotations: {lockstep.dev/revision: "${OLD}"}`);
 const applied = { appliedRevision: NEW };
 const dryRun = ["ask dry-run ConfigMap/shop/a"];
