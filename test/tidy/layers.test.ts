@@ -31,7 +31,7 @@ const EMBEDDED_PARTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What the core may take from npm: pure libraries that neither read nor write anything. */
-const CORE_LIBRARIES = ["yaml", "semver", "zod", "ignore", "fast-json-patch", "diff"];
+const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-patch", "diff"];
 
 const ROOT = join(import.meta.dirname, "../..");
 const SRC = join(ROOT, "src");

@@ -18,7 +18,7 @@ import {
 export interface OfferLook {
   readonly found: readonly OfferableDrift[];
   /** Keys of the objects that were judged: of these everything that differs is in `found`. */
-  readonly judged: ReadonlySet<string>;
+  readonly judged: Pick<ReadonlySet<string>, "has">;
   /** Epoch milliseconds. */
   readonly nowMs: number;
 }

@@ -1,3 +1,5 @@
+import { groupBy } from "../base/group-by.ts";
+import { memoize } from "../base/memoize.ts";
 import { noteTransferred } from "../drift/attribution.ts";
 import { noteReverts } from "../drift/fights/history.ts";
 import type { Edge } from "../graph/model/edge.ts";
@@ -8,7 +10,13 @@ import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { noteRestart, paceRules } from "../restart/rate-limit.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
-import { type Look, NO_MEMORY, type ObjectMemory, type WriteRefusal } from "./model/look.ts";
+import {
+  isSameMemory,
+  type Look,
+  NO_MEMORY,
+  type ObjectMemory,
+  type WriteRefusal,
+} from "./model/look.ts";
 import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";
 
 /** First and longest wait before a refused write is tried again, in milliseconds; doubled at each refusal. */
@@ -24,17 +32,38 @@ export function learnOutcomes(
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
   look: Look,
 ): ReadonlyMap<ObjectKey, ObjectMemory> {
-  const written = new Set(
-    [...outcomes].flatMap(([key, outcome]) => (outcome.kind === "written" ? [key] : [])),
-  );
-  const unblocked = dependentsOf(look.desired.graph.edges, written);
-  const objects = plan.objects.map((each) => {
+  const memory = new Map(look.memory);
+  for (const [key, learned] of learnChanges(plan, outcomes, look)) {
+    if (learned === undefined) memory.delete(key);
+    else memory.set(key, learned);
+  }
+  return memory;
+}
+
+/** The entries of `look.memory` that a pass changes; `undefined` removes one. */
+export function learnChanges(
+  plan: Plan,
+  outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
+  look: Look,
+): ReadonlyMap<ObjectKey, ObjectMemory | undefined> {
+  const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
     const memory = learnOutcome(each, outcomes.get(key), look);
-    return [key, unblocked.has(key) ? withoutBackOff(memory) : memory] as const;
+    const targets =
+      memory.refused === undefined ? [] : (indexEdges(look.desired.graph.edges).get(key) ?? []);
+    const isUnblocked = targets.some(
+      ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
+    );
+    return [key, isUnblocked ? withoutBackOff(memory) : memory] as const;
   });
-  const orphans = plan.orphans.flatMap((each) => learnDelete(each, outcomes, look));
-  return new Map([...objects, ...orphans]);
+  const learned = new Map([
+    ...objects,
+    ...plan.orphans.flatMap((each) => learnDelete(each, outcomes, look)),
+  ]);
+  return new Map([
+    ...[...learned].filter(([key, memory]) => !isSameMemory(look.memory.get(key), memory)),
+    ...plan.forgotten.map((key) => [key, undefined] as const),
+  ]);
 }
 
 /** Of an orphan a refused delete is remembered, until its time to be tried again has come, and the mode that Git gave it. */
@@ -198,10 +227,6 @@ function withoutBackOff(memory: ObjectMemory): ObjectMemory {
   return refused === undefined ? memory : { ...memory, refused: { ...refused, retryAtMs: 0 } };
 }
 
-function dependentsOf(
-  edges: readonly Edge[],
-  targets: ReadonlySet<ObjectKey>,
-): ReadonlySet<ObjectKey> {
-  const reached = edges.filter((edge) => targets.has(objectKey(edge.target)));
-  return new Set(reached.map((edge) => objectKey(edge.dependent)));
-}
+const indexEdges = memoize((edges: readonly Edge[]) =>
+  groupBy(edges, (edge) => objectKey(edge.dependent)),
+);

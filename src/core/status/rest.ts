@@ -1,10 +1,7 @@
-import type {
-  BlockerStatus,
-  DriftStatus,
-  ObjectStatus,
-  StackStatus,
-} from "../documents/status-document.ts";
+import { memoize } from "../base/memoize.ts";
+import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart } from "../documents/status-predicates.ts";
+import { indexStatuses } from "./object-statuses.ts";
 
 /** Reasons that no progress of a target ends: somebody has to change something. */
 const STUCK_REASONS: ReadonlySet<string> = new Set([
@@ -22,35 +19,39 @@ const STUCK_REASONS: ReadonlySet<string> = new Set([
  */
 export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
-  if (status.drift.some((each) => each.action === "open" && !isOfRefused(each, status))) {
-    return false;
-  }
   if (status.orphans.some((each) => each.action === "prune")) return false;
   const refused = new Set(status.refusals.map((each) => each.id));
-  const resting = new Set(
-    status.objects.filter((each) => isEnded(each, refused)).map((each) => each.id),
+  const open = status.drift.filter((each) => each.action === "open");
+  // While the first write of an object is refused, there is no applied state to revert to.
+  const isReverting = open.some(
+    ({ id }) => !refused.has(id) || indexStatuses(status.objects).get(id)?.appliedRevision !== "",
   );
-  const ready = new Set(status.objects.flatMap(({ id, phase }) => (phase === "Ready" ? [id] : [])));
-  let hasGrown = true;
-  while (hasGrown) {
-    const more = status.objects.filter(
-      (each) => !resting.has(each.id) && isHeldBehind(each, { resting, ready }),
-    );
-    for (const each of more) resting.add(each.id);
-    hasGrown = more.length > 0;
+  if (isReverting) return false;
+  const moving = findUnended(status.objects).filter(({ id }) => !refused.has(id));
+  return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
+}
+
+const findUnended = memoize((objects: readonly ObjectStatus[]) =>
+  objects.filter((each) => !isEnded(each)),
+);
+
+/** Targets come first, so a chain ends in one round. */
+function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
+  const left = new Map(held.map((each) => [each.id, each]));
+  const others: Others = {
+    isResting: (id) => !left.has(id) && indexStatuses(objects).has(id),
+    isReady: (id) => indexStatuses(objects).get(id)?.phase === "Ready",
+  };
+  for (let size = -1; size !== left.size; ) {
+    size = left.size;
+    for (const [id, each] of left) if (isHeldBehind(each, others)) left.delete(id);
   }
-  return resting.size === status.objects.length;
+  return left.size === 0;
 }
 
-/** What was never applied goes back to nothing: while its first write is refused, nobody takes anything on it back. */
-function isOfRefused({ id }: DriftStatus, { objects, refusals }: StackStatus): boolean {
-  const isNew = objects.some((each) => each.id === id && each.appliedRevision === "");
-  return isNew && refusals.some((each) => each.id === id);
-}
-
-function isEnded(object: ObjectStatus, refused: ReadonlySet<string>): boolean {
+function isEnded(object: ObjectStatus): boolean {
   const isStill = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
-  const isEnd = (isStill && !isToRestart(object)) || refused.has(object.id);
+  const isEnd = isStill && !isToRestart(object);
   return isEnd || isOnlyObserved(object) || isDeadlocked(object);
 }
 
@@ -70,8 +71,8 @@ function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
 }
 
 interface Others {
-  readonly resting: ReadonlySet<string>;
-  readonly ready: ReadonlySet<string>;
+  isResting(id: string): boolean;
+  isReady(id: string): boolean;
 }
 
 /** One gate that stays shut is enough to stay held, whatever the others do. */
@@ -82,8 +83,8 @@ function isHeldBehind(object: ObjectStatus, others: Others): boolean {
 function isStuck(object: ObjectStatus, blocker: BlockerStatus, others: Others): boolean {
   // The server is about to serve the kind of a CRD that is ready.
   const isComing =
-    blocker.reason === "NotServed" && blocker.to !== object.id && others.ready.has(blocker.to);
+    blocker.reason === "NotServed" && blocker.to !== object.id && others.isReady(blocker.to);
   if (isComing) return false;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
-  return (isOwn && STUCK_REASONS.has(blocker.reason)) || others.resting.has(blocker.to);
+  return (isOwn && STUCK_REASONS.has(blocker.reason)) || others.isResting(blocker.to);
 }

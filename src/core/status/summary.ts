@@ -15,7 +15,7 @@ import type {
   SuspensionStatus,
 } from "../documents/status-document.ts";
 import { maskMessage } from "../documents/status-masking.ts";
-import { isOpen, isSettled } from "../documents/status-predicates.ts";
+import { isOpen } from "../documents/status-predicates.ts";
 import type { LeftOut } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { isOfferable } from "../offer/eligibility.ts";
@@ -38,6 +38,8 @@ import {
   sinceBlocker,
   sinceCondition,
 } from "./history.ts";
+import type { ObjectSummary } from "./object-statuses.ts";
+import { ObjectStatuses } from "./object-statuses.ts";
 import { listWrites } from "./writes.ts";
 
 /** What became of an object's step. */
@@ -89,18 +91,37 @@ export interface PassSummary {
   /** Those of `drift` that may be offered, with their values whole: nothing of them would be masked. */
   readonly found: readonly OfferableDrift[];
   /** Objects of which everything that differs is in `found`. */
-  readonly judged: ReadonlySet<ObjectKey>;
+  readonly judged: Pick<ReadonlySet<string>, "has">;
 }
 
-/** Puts a pass into words that may be shown: values are redacted here. */
+/** Turns the passes of one stack into its status, with values redacted. The status of an unchanged object is reused. */
+export class StatusSummarizer {
+  readonly #objects = new ObjectStatuses();
+
+  summarize(record: PassRecord): PassSummary {
+    const objects = this.#objects.update(
+      record.plan.objects,
+      record.previous.objects,
+      (plan, before) => summarizeObject(plan, before, record),
+    );
+    return summarizeStack(record, objects);
+  }
+}
+
+/** Summarizes every object from scratch. */
 export function summarizePass(record: PassRecord): PassSummary {
-  const earlier = new Map(record.previous.objects.map((each) => [each.id, each] as const));
-  const objects = record.plan.objects.map((each) => summarizeObject(each, earlier, record));
+  return new StatusSummarizer().summarize(record);
+}
+
+function summarizeStack(
+  record: PassRecord,
+  { objects, ids, areSettled }: ObjectSummary,
+): PassSummary {
   const seen = findSeen(record.previous);
-  const drift = record.plan.objects.flatMap((each) => driftsOf(each, record, seen));
+  const drift = record.plan.active.flatMap((each) => driftsOf(each, record, seen));
   const present = [...drift, ...findUnjudged(record)];
   const standing = findStanding(record.previous.drift, present, record.fights);
-  const refused = record.plan.objects.flatMap((each) => refusalOf(each, record));
+  const refused = record.plan.active.flatMap((each) => refusalOf(each, record));
   const refusals = [...record.refusals, ...refused].map(maskMessage);
   const status: StackStatus = {
     name: record.previous.name,
@@ -109,8 +130,8 @@ export function summarizePass(record: PassRecord): PassSummary {
     inSync:
       record.problems.length === 0 &&
       refusals.length === 0 &&
-      objects.every(isSettled) &&
-      record.plan.objects.every((each) => !each.isUnsettled && hasNothingToDo(each, record)) &&
+      areSettled &&
+      record.plan.active.every((each) => !each.isUnsettled && hasNothingToDo(each, record)) &&
       !drift.some(isOpen) &&
       record.plan.orphans.every(({ action }) => action === "keep"),
     writes: record.writes,
@@ -128,8 +149,11 @@ export function summarizePass(record: PassRecord): PassSummary {
     ...declinedOf(record),
     ...(record.suspension === undefined ? {} : { suspended: record.suspension }),
   };
-  const judged = record.plan.objects.filter(
-    (each) => !each.waitsForLook && !isSoonDone(each, record),
+  const judged = record.plan.active.filter((each) => !isDeferred(each, record));
+  const unjudged = new Set<string>(
+    record.plan.active
+      .filter((each) => each.isUnsettled || isDeferred(each, record))
+      .map(({ ref }) => objectKey(ref.id)),
   );
   const told = judged.flatMap((each) => driftsOf(each, record, seen));
   return {
@@ -137,8 +161,12 @@ export function summarizePass(record: PassRecord): PassSummary {
     drift: told.map(withoutRevertTime),
     standing,
     found: judged.flatMap((each) => foundOf(each, record)),
-    judged: new Set(judged.flatMap((each) => (each.isUnsettled ? [] : [objectKey(each.ref.id)]))),
+    judged: { has: (id) => ids.has(id) && !unjudged.has(id) },
   };
+}
+
+function isDeferred(plan: ObjectPlan, record: PassRecord): boolean {
+  return plan.waitsForLook || isSoonDone(plan, record);
 }
 
 function declinedOf({ declined = [] }: PassRecord): Pick<StackStatus, "declined"> {
@@ -181,11 +209,10 @@ function describeRestart(
 
 function summarizeObject(
   plan: ObjectPlan,
-  earlier: ReadonlyMap<string, ObjectStatus>,
+  before: ObjectStatus | undefined,
   record: PassRecord,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
-  const before = earlier.get(id);
   return {
     id,
     tier: plan.tier,
@@ -285,7 +312,7 @@ function refusalOf(plan: ObjectPlan, record: PassRecord): RefusalStatus[] {
 }
 
 function resultOf(plan: ObjectPlan, record: PassRecord): StepResult | undefined {
-  return record.results.get(objectKey(plan.ref.id));
+  return record.results.size === 0 ? undefined : record.results.get(objectKey(plan.ref.id));
 }
 
 /** A revert that was done leaves nothing to do; one that a preview only shows does. */
@@ -301,7 +328,7 @@ function isRequestAnswered({ ref }: ObjectPlan, { answers }: PassRecord): boolea
 /** What was found on an object that could not be judged this time is not over. */
 function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
   const unsettled = new Set(
-    plan.objects.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
+    plan.active.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
   );
   if (unsettled.size === 0) return [];
   const ids: ReadonlySet<string> = unsettled;
@@ -317,7 +344,7 @@ function summarizeRestarts(
   results: ReadonlyMap<ObjectKey, StepResult>,
   { previous, now }: { readonly previous: StackStatus; readonly now: string },
 ): Pick<StackStatus, "restarts"> {
-  const written = plan.objects.flatMap(({ ref, step }) => {
+  const written = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
     return step.restartsFor.map((source) => ({ source, consumer }));

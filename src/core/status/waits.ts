@@ -1,4 +1,6 @@
+import { memoize } from "../base/memoize.ts";
 import type { LeftPlaces } from "../drift/fights/summary.ts";
+import type { Manifest } from "../manifest/manifest.ts";
 import { textAt } from "../object/json.ts";
 import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
 import { isOfSibling, type Look } from "../plan/model/look.ts";
@@ -6,7 +8,7 @@ import type { Plan } from "../plan/model/plan.ts";
 
 /** The other stacks of the config for which something here waits: an orphan that they use, or a target of their live dependents. */
 export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string> {
-  const blocking = plan.objects.flatMap(({ blockers }) => blockers.map(({ to }) => objectKey(to)));
+  const blocking = siblings.length === 0 ? [] : [...findBlocking(plan).keys()];
   const above = siblings.filter((sibling) =>
     blocking.some((key) => {
       const reading = sibling.readings?.get(key);
@@ -23,16 +25,22 @@ export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string>
  * Objects of outsiders that hold a write of ours. Who follows them by name hears when they let go, and needs not ask the cluster
  * meanwhile.
  */
-export function findHolders({ objects }: Plan, look: Look): readonly ObjectRef[] {
-  // Waves make many blockers, and few objects that they name.
-  const ids = new Map(
-    objects.flatMap(({ blockers }) => blockers.map(({ to }) => [objectKey(to), to] as const)),
-  );
-  const inGit = new Set(look.desired.manifests.map((each) => objectKey(each.id)));
-  return [...ids]
-    .filter(([key]) => !inGit.has(key) && isOutsider(key, look))
+export function findHolders(plan: Plan, look: Look): readonly ObjectRef[] {
+  return [...findBlocking(plan)]
+    .filter(([key]) => isOutsider(key, look) && !keysOf(look.desired.manifests).has(key))
     .flatMap(([, id]) => refOf(id, look) ?? []);
 }
+
+/** Waves make many blockers that name few objects. */
+function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
+  const ids = new Set<ObjectId>();
+  for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
+  return new Map([...ids].map((id) => [objectKey(id), id]));
+}
+
+const keysOf = memoize(
+  (manifests: readonly Manifest[]) => new Set(manifests.map(({ id }) => objectKey(id))),
+);
 
 function isOutsider(key: ObjectKey, { members, siblings }: Look): boolean {
   return !members.has(key) && !siblings.some(({ readings }) => readings?.has(key) === true);
@@ -44,9 +52,11 @@ function refOf(id: ObjectId, { readings }: Look): ObjectRef | undefined {
 }
 
 /** What a pass found fought for and not taken back any more, by object key. Of an orphan that is all of it. */
-export function findLeftFights({ objects, orphans }: Plan): ReadonlyMap<string, LeftPlaces> {
+export function findLeftFights({ active, orphans }: Plan): ReadonlyMap<string, LeftPlaces> {
   return new Map([
-    ...objects.map(({ ref, left }) => [objectKey(ref.id), left] as const),
+    ...active
+      .filter(({ left }) => left.size > 0)
+      .map(({ ref, left }) => [objectKey(ref.id), left] as const),
     ...orphans.map(({ ref }) => [objectKey(ref.id), DROPPED] as const),
   ]);
 }

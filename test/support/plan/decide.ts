@@ -1,3 +1,5 @@
+import { deepStrictEqual } from "node:assert";
+import { dequal } from "dequal";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../src/core/object/sighting.ts";
@@ -9,9 +11,11 @@ import type {
 } from "../../../src/core/plan/model/look.ts";
 import type { Plan, Question } from "../../../src/core/plan/model/plan.ts";
 import { planPass } from "../../../src/core/plan/plan-pass.ts";
+import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalReading, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
 import { keyOf, readingOf } from "./look-builder.ts";
+import { findChangedKeys } from "./look-changes.ts";
 import { briefQuestion, planLines } from "./plan-lines.ts";
 
 /** What a cluster answers; without a word for it: as a server without webhooks does. */
@@ -45,14 +49,14 @@ export interface Decided {
 const ROUNDS_MAX = 12;
 
 /** Decides, answers what is asked, and decides again until nothing is asked any more: a pass without its writes. */
-export function decide(look: Look, answers: Answers = {}): Decided {
+export function decide(look: Look, answers: Answers = {}, replan = checkedPlanner()): Decided {
   const asked: string[] = [];
   let present = look;
-  let plan = planPass(present);
+  let plan = replan(present);
   for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
     asked.push(...plan.questions.map(briefQuestion));
     present = plan.questions.reduce((known, question) => answer(known, question, answers), present);
-    plan = planPass(present);
+    plan = replan(present);
   }
   return { plan, look: present, asked: asked.toSorted(), lines: planLines(plan) };
 }
@@ -179,4 +183,17 @@ function dryRun(
   const sighting = look.sightings.get(objectKey(question.ref.id));
   const live = sighting?.kind === "present" ? sighting.object : undefined;
   return { kind: "accepted", object: applyObject(live, question.body, look.rules.manager) };
+}
+
+/** Plans a series of snapshots incrementally, and throws if a plan differs from a full one. */
+export function checkedPlanner(): (look: Look) => Plan {
+  const planner = new Planner();
+  let before: Look | undefined;
+  return (look) => {
+    const plan = planner.plan(look, before === undefined ? "all" : findChangedKeys(before, look));
+    const full = before === undefined ? plan : planPass(look);
+    if (!dequal(plan, full)) deepStrictEqual(plan, full);
+    before = look;
+    return plan;
+  };
 }

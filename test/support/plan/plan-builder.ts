@@ -14,6 +14,8 @@ export function planOf(...objects: readonly ObjectPlan[]): Plan {
     revision: NEW,
     questions: [],
     objects,
+    active: objects,
+    forgotten: [],
     orphans: [],
     lints: [],
     outside: [],

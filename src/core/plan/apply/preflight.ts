@@ -1,3 +1,4 @@
+import type { ObjectKey } from "../../object/object-id.ts";
 import { ask, findParty, isAdmissionKind, type World } from "../context/world.ts";
 import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
@@ -129,5 +130,15 @@ function isFounded(item: ObjectCase, world: World): boolean {
 }
 
 function isAdmissionChanging(item: ObjectCase, world: World): boolean {
-  return !isAdmissionKind(item.manifest.id) && world.changesAdmission;
+  return !isAdmissionKind(item.manifest.id) && world.shared(changesAdmission);
+}
+
+/** Whether a webhook or policy of this revision is not applied yet. */
+function changesAdmission(world: World): boolean {
+  return world.select(selectPendingAdmission).size > 0;
+}
+
+function selectPendingAdmission(key: ObjectKey, { cases }: World): true | undefined {
+  const item = cases.get(key);
+  return item?.isPending === true && isAdmissionKind(item.manifest.id) ? true : undefined;
 }

@@ -1,13 +1,17 @@
+import { dequal } from "dequal";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
+import type { Association } from "../../graph/associations/catalogue.ts";
+import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import { isFoundByLabels } from "../../graph/structure/edges.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
-import { type ObjectId, objectKey } from "../../object/object-id.ts";
+import type { ObjectKey } from "../../object/object-id.ts";
+import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
@@ -24,30 +28,57 @@ interface Written {
  * orphans. One commit may remove an edge and lower its target's version at once.
  */
 export function findLiveOnlyEdges(world: World): readonly Edge[] {
-  const { desired, members, rules, sightings } = world.look;
+  const { desired, members, rules } = world.look;
   const input = { manifests: desired.manifests, associations: rules.associations };
-  const live = [...sightings.values()].flatMap((sighting) =>
-    sighting.kind === "present" ? [{ id: idOf(sighting.object), body: sighting.object }] : [],
-  );
-  const lastApplied = [...world.cases.values()].flatMap((item) => {
-    if (!item.isPending || item.lastApplied.kind !== "known") return [];
-    return [{ id: item.manifest.id, body: item.lastApplied.intent.body }];
-  });
+  const live = [...world.select(selectReferring).values()];
+  const lastApplied = world.select(selectAppliedOrder).values();
   const orphans = live.flatMap(({ id, body }) => {
     const key = objectKey(id);
     const isOrphan = members.has(key) && !world.cases.has(key);
     return isOrphan ? [{ id, body: withoutForeignOrder(body, rules) }] : [];
   });
-  const known = new Set(world.gated.map(edgeKey));
   const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
   const found = [
     ...findLiveEdges(live, input),
     ...dropped,
     ...findSiblingEdges(world),
     ...findOutsiderEdges(world),
-  ].filter((edge) => !edge.informational && !known.has(edgeKey(edge)));
+  ].filter((edge) => !edge.informational && !isInGit(edge, world));
   // An object of another stack that this pass has read is found both ways.
   return [...new Map(found.map((edge) => [edgeKey(edge), edge])).values()];
+}
+
+function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {
+  return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
+}
+
+function mayRefer(object: JsonObject, associations: readonly Association[]): boolean {
+  return (
+    annotationOf(object, CONTROL_KEYS.after) !== undefined ||
+    resolveCatalogue(associations).has(kindKey(idOf(object)))
+  );
+}
+
+function selectReferring(key: ObjectKey, { look }: World): Written | undefined {
+  const sighting = look.sightings.get(key);
+  if (sighting?.kind !== "present" || !mayRefer(sighting.object, look.rules.associations))
+    return undefined;
+  return { id: idOf(sighting.object), body: sighting.object };
+}
+
+function selectAppliedOrder(key: ObjectKey, { cases }: World): Written | undefined {
+  const item = cases.get(key);
+  if (item?.isPending !== true || item.lastApplied.kind !== "known") return undefined;
+  const { body } = item.lastApplied.intent;
+  return annotationOf(body, CONTROL_KEYS.after) === undefined
+    ? undefined
+    : { id: item.manifest.id, body };
+}
+
+function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | undefined {
+  if (cases.has(key) || look.members.has(key)) return undefined;
+  const sighting = look.sightings.get(key);
+  return sighting?.kind === "present" ? sighting.object : undefined;
 }
 
 /** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
@@ -55,10 +86,12 @@ function findSiblingEdges({ cases, look }: World): readonly Edge[] {
   const { desired, rules, siblings } = look;
   return siblings.flatMap((sibling) => {
     const { associations, readings } = sibling;
-    const live = [...(readings ?? [])].flatMap(([key, { object }]): Written[] => {
-      if (cases.has(key) || !isOfSibling(object, sibling)) return [];
-      return [{ id: idOf(object), body: withoutForeignOrder(object, rules) }];
-    });
+    const live: Written[] = [];
+    for (const [key, { object }] of readings ?? []) {
+      if (!mayRefer(object, associations) || cases.has(key) || !isOfSibling(object, sibling))
+        continue;
+      live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
+    }
     const input = { manifests: desired.manifests, associations };
     return [...findLiveEdges(live, input), ...findDroppedEdges(live, input)];
   });
@@ -82,11 +115,10 @@ function edgeKey(edge: Edge): string {
  * Edges of live objects that are nobody's whom this process knows: made by hand, by another agent, or by another replica of this one.
  * Their references count whoever wrote them, their `lockstep.dev/after` where it came from somebody's Git.
  */
-function findOutsiderEdges({ cases, look }: World): readonly Edge[] {
-  const { dependents, desired, members, rules, siblings, sightings } = look;
-  const seen = [...sightings].flatMap(([key, sighting]) =>
-    sighting.kind === "present" && !members.has(key) && !cases.has(key) ? [sighting.object] : [],
-  );
+function findOutsiderEdges(world: World): readonly Edge[] {
+  const { cases, look } = world;
+  const { dependents, desired, rules, siblings } = look;
+  const seen = world.select(selectUnmanaged).values();
   const found = [...dependents.values()]
     .flatMap(({ objects }) => objects)
     .filter((object) => !cases.has(objectKey(idOf(object))));

@@ -1,5 +1,7 @@
 import { groupBy } from "../../base/group-by.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { Edge } from "../../graph/model/edge.ts";
+import type { JsonObject } from "../../object/json.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import {
@@ -13,67 +15,52 @@ import type { Sighting } from "../../object/sighting.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import type { Party } from "../../rollout/party.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
-import { describeRollout } from "../desired/hook-rollout.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
-import { describeCase, isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
-import { findReleaseGrounds } from "../desired/released-paths.ts";
-import type { Look } from "../model/look.ts";
+import { isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
+import type { Desired, FoundDependents, Look } from "../model/look.ts";
 import { isBeside, type ObjectPlan, type Question } from "../model/plan.ts";
 import { findLiveOnlyEdges } from "./live-edges.ts";
 import { isUnseen } from "./unseen-kind.ts";
 
 /**
- * What one decision run works with. Grows while it runs: objects are decided in tier order, and what was decided counts
- * for those that come after.
+ * The plan context. Objects are decided in tier order, and each sees the decisions before it.
+ *
+ * Lookups by key, here and in `look`, are recorded, and an object is replanned when something that it read changes. Iterating
+ * over a map is correct too, but replans the reader every time: use `select`, `findPlans` and `shared`, with module-level
+ * functions. Time is not recorded: a rule that depends on it must set `lookAgainAtMs`.
  */
 export interface World {
   readonly look: Look;
-  readonly hookState: string | undefined;
-  /** A workload's is put together anew when it is decided: what becomes of its sources is known by then. */
-  readonly cases: Map<ObjectKey, ObjectCase>;
-  /** Git's edges by dependent, informational ones left out. */
-  readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
-  /** A webhook or policy of this revision is not applied yet. */
-  readonly changesAdmission: boolean;
-  /** Git's edges but for informational ones. */
+  readonly cases: ReadonlyMap<ObjectKey, ObjectCase>;
+  /** Git's edges without the informational ones. */
   readonly gated: readonly Edge[];
-  /** Made at the first question about dependents (`findLockstepInto`). */
-  lockstepInto: ReadonlyMap<ObjectKey, readonly Edge[]> | undefined;
-  /** Workloads that roll with a content that they were given; made at the first question (`findRollLimit`). */
-  rolling: ReadonlyMap<ObjectKey, "moves" | "stalled"> | undefined;
-  readonly decided: Map<ObjectKey, ObjectPlan>;
+  /** `gated` by dependent. */
+  readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
+  readonly decided: ReadonlyMap<ObjectKey, ObjectPlan>;
   /** By their own text, so that nothing is asked twice. */
   readonly questions: Map<string, Question>;
-  /** By `externalKey`: what this run looked at outside the cluster. */
+  /** By `externalKey`: the external targets that were looked at. */
   readonly outside: Map<string, ExternalTarget>;
+  /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
+  select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
+  /** The decided objects that the classifier accepts, in order; with `below`, those that it gives a lower number. */
+  findPlans(classify: PlanClassifier, below?: number): readonly ObjectPlan[];
+  /** A value computed once per plan, as if no object were decided. Its readers are replanned only when it changes. */
+  shared<Value>(compute: (world: World) => Value): Value;
+  /** The last result stored under `owner`, for as long as `inputs` keep their identity. They must cover all that `compute` reads. */
+  reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
 
-export function buildWorld(look: Look): World {
-  const grounds = findReleaseGrounds(look);
-  const cases = new Map(
-    look.desired.manifests.map((each) => {
-      const described = describeCase(each, look, grounds);
-      return [described.key, described] as const;
-    }),
-  );
-  const hooks = describeRollout(look, cases);
-  for (const item of hooks.cases) cases.set(item.key, item);
-  const gated = hooks.edges.filter((each) => !each.informational);
-  return {
-    look,
-    cases,
-    edgesFrom: groupBy(gated, (each) => objectKey(each.dependent)),
-    changesAdmission: [...cases.values()].some(
-      (item) => item.isPending && isAdmissionKind(item.manifest.id),
-    ),
-    gated,
-    hookState: hooks.state,
-    lockstepInto: undefined,
-    rolling: undefined,
-    decided: new Map(),
-    questions: new Map(),
-    outside: new Map(),
-  };
+/** Looks at one undecided object and the rules; not at the time or `look.desired`. */
+export type Selector<Value> = (key: ObjectKey, world: World) => Value | undefined;
+
+export type PlanClassifier = (plan: ObjectPlan, desired: Desired) => boolean | number;
+
+/** Selects the members that Git no longer has. */
+export function selectOrphan(key: ObjectKey, { cases, look }: World): JsonObject | undefined {
+  if (cases.has(key) || !look.members.has(key)) return undefined;
+  const sighting = look.sightings.get(key);
+  return sighting?.kind === "present" ? sighting.object : undefined;
 }
 
 /** Notes what has to be known first. The same question is asked once. */
@@ -116,7 +103,7 @@ function findReading(world: World, key: ObjectKey): Seen {
 
 /** What a list of the whole cluster has just shown is there; how it is has to be read. */
 function presumedKind(world: World, key: ObjectKey): "absent" | "unreadable" {
-  for (const { objects } of world.look.dependents.values()) {
+  for (const { objects } of world.shared(listDependents)) {
     const found = objects.find((object) => objectKey(idOf(object)) === key);
     if (found === undefined) continue;
     const ref = { id: idOf(found), apiVersion: textAt(found, "apiVersion") ?? "" };
@@ -224,11 +211,21 @@ function isOfValue(driftClass: string): boolean {
 
 /** Lockstep edges that end at an object: Git's and those of live objects, for rule (L). */
 export function findLockstepInto(world: World, target: ObjectKey): readonly Edge[] {
-  world.lockstepInto ??= groupBy(
-    [...world.gated, ...findLiveOnlyEdges(world)].filter((each) => each.gate.kind === "lockstep"),
-    (each) => objectKey(each.target),
+  const inGit = indexGitLockstep(world.gated).get(target) ?? [];
+  return [...inGit, ...(world.shared(indexLiveLockstep).get(target) ?? [])];
+}
+
+function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(
+    edges.filter(({ gate }) => gate.kind === "lockstep"),
+    ({ target }) => objectKey(target),
   );
-  return world.lockstepInto.get(target) ?? [];
+}
+
+const indexGitLockstep = memoize(indexLockstep);
+
+function indexLiveLockstep(world: World): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return indexLockstep(findLiveOnlyEdges(world));
 }
 
 function questionKey(question: Question): string {
@@ -260,4 +257,8 @@ const ADMISSION_KINDS: ReadonlySet<string> = new Set(
 /** Whether an object of the kind changes what the API server lets through. */
 export function isAdmissionKind(id: Pick<ObjectId, "group" | "kind">): boolean {
   return ADMISSION_KINDS.has(kindKey(id));
+}
+
+function listDependents({ look }: World): readonly FoundDependents[] {
+  return [...look.dependents.values()];
 }

@@ -1,3 +1,5 @@
+import { memoize } from "../../base/memoize.ts";
+import type { Graph } from "../../graph/model/edge.ts";
 import { type Edge, type HookOrder, mergeEdges, pairOf } from "../../graph/model/edge.ts";
 import { findHookEdges } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
@@ -24,8 +26,8 @@ export interface HookProgress {
 interface HookRollout {
   /** Replacements for the cases of the hooks. */
   readonly cases: readonly ObjectCase[];
-  /** The edges to enforce in this pass. */
-  readonly edges: readonly Edge[];
+  /** The hooks that other objects wait for. */
+  readonly unfinished: ReadonlySet<ObjectKey>;
   /** The text to record before any step is executed; `undefined` keeps the recorded one. */
   readonly state: string | undefined;
 }
@@ -44,27 +46,44 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 export function describeRollout(look: Look, cases: Cases): HookRollout {
   const { graph } = look.desired;
   const order = graph.hooks;
-  if (order === undefined) return { cases: [], edges: graph.edges, state: "" };
+  if (order === undefined) return { cases: cases.hooks, unfinished: new Set(), state: "" };
   const state = advanceRuns(look, cases);
-  const hooks = [...cases.values()].filter(({ manifest }) => manifest.hook !== undefined);
+  const { hooks } = cases;
   const described =
     state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, { look, state, order });
   const unfinished = new Set(
     described.filter((item) => isUnfinished(item, look)).map(({ key }) => key),
   );
+  const isRecorded = state !== undefined && !hooks.every(isReadOnly);
+  return { cases: described, unfinished, state: isRecorded ? renderHookState(state) : undefined };
+}
+
+/** The edges to enforce while these hooks are unfinished. */
+export function findGatedEdges(
+  { edges, hooks: order }: Graph,
+  unfinished: ReadonlySet<ObjectKey>,
+): readonly Edge[] {
+  if (order === undefined) return edges.filter((edge) => !edge.informational);
   const added = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
   const known = new Set(
     added.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(pairOf),
   );
-  return {
-    cases: described,
-    edges: [
-      ...order.edges,
-      ...added.filter((edge) => edge.gate.kind !== "exists" || !known.has(pairOf(edge))),
-    ],
-    state: state === undefined || hooks.every(isReadOnly) ? undefined : renderHookState(state),
-  };
+  return [
+    ...order.edges,
+    ...added.filter((edge) => edge.gate.kind !== "exists" || !known.has(pairOf(edge))),
+  ].filter((edge) => !edge.informational);
 }
+
+const findUsedByMain = memoize(({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> => {
+  const hooks = new Set(
+    stages
+      .flat()
+      .filter(({ hook }) => hook !== undefined)
+      .map(({ key }) => key),
+  );
+  const uses = edges.filter(({ dependent }) => !hooks.has(objectKey(dependent)));
+  return new Set(uses.map(({ target }) => objectKey(target)));
+});
 
 function describeHooks(
   hooks: readonly ObjectCase[],
@@ -78,15 +97,13 @@ function describeHooks(
     .filter(({ manifest }) => manifest.hook?.isTask === true)
     .map((item) => describeTask(item, state.runs.get(item.key), look));
   const open = tasks.filter(({ ended }) => ended !== "complete");
-  const keys = new Set(hooks.map(({ key }) => key));
-  const uses = order.edges.filter(({ dependent }) => !keys.has(objectKey(dependent)));
   const context = {
     state,
     hasOpenTask: open.length > 0,
     isInstalling: open.some(
       ({ manifest }) => manifest.hook?.occasions.includes("upgrade") === false,
     ),
-    used: new Set(uses.map(({ target }) => objectKey(target))),
+    used: findUsedByMain(order),
   };
   const supports = hooks.flatMap((item) =>
     item.manifest.hook?.isTask === false

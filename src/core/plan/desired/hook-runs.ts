@@ -1,3 +1,5 @@
+import type { Digest } from "../../base/digest.ts";
+import { memoize } from "../../base/memoize.ts";
 import { type HookState, hasFailed, parseHookState, type Run } from "../../hooks/state.ts";
 import { isOfRun, statusOf } from "../../hooks/task.ts";
 import { eventsOf, type Hook, type Occasion } from "../../manifest/hook-annotations.ts";
@@ -10,7 +12,14 @@ import { isProtectedKind } from "../policy/keep.ts";
 import { carriesWanted, isSettledByOthers } from "./live-match.ts";
 import type { ObjectCase } from "./object-case.ts";
 
-export type Cases = ReadonlyMap<ObjectKey, ObjectCase>;
+/** The objects in Git, before the progress of hooks is added. */
+export interface Cases {
+  readonly hooks: readonly ObjectCase[];
+  /** An object that is not a hook has a change to apply. */
+  readonly hasMainChange: boolean;
+  get(key: ObjectKey): ObjectCase | undefined;
+  some(test: (item: ObjectCase) => boolean): boolean;
+}
 
 interface Context {
   readonly look: Look;
@@ -42,12 +51,10 @@ export function advanceRuns(look: Look, cases: Cases): HookState | undefined {
     before,
     occasion,
     isRetry: !isSameContent || before.retry !== retry,
-    hasMainChange: [...cases.values()].some(
-      (item) => item.manifest.hook === undefined && hasChange(item),
-    ),
+    hasMainChange: cases.hasMainChange,
   };
   const runs = new Map<string, Run>();
-  for (const item of cases.values()) {
+  for (const item of cases.hooks) {
     const { hook } = item.manifest;
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
@@ -73,11 +80,10 @@ function findOccasion(
   const isInstalled =
     before?.occasion === "upgrade" ||
     (runs.length > 0 && runs.every(({ status }) => status === "complete")) ||
-    [...cases.keys(), ...look.members].some((key) => provesInstall(key, look));
+    cases.some(({ key }) => provesInstall(key, look)) ||
+    [...look.members].some((key) => provesInstall(key, look));
   if (isInstalled) return "upgrade";
-  return [...cases.values()].some(({ sighting }) => sighting?.kind === "unreadable")
-    ? undefined
-    : "install";
+  return cases.some(({ sighting }) => sighting?.kind === "unreadable") ? undefined : "install";
 }
 
 /** Namespaces, CRDs and volumes outlive an uninstall, and early objects precede the install hooks: neither proves anything. */
@@ -160,24 +166,23 @@ interface Digests {
   readonly all: string;
 }
 
-const digests = new WeakMap<readonly Manifest[], Digests>();
+function digestsOf({ desired, digest }: Look): Digests {
+  return digestManifests(desired.manifests, digest);
+}
 
-function digestsOf(look: Look): Digests {
-  const { manifests } = look.desired;
-  const known = digests.get(manifests);
-  if (known !== undefined) return known;
+const digestManifests = memoize((manifests: readonly Manifest[], digest: Digest): Digests => {
   const others = manifests.filter(({ hook }) => hook?.isTask !== true);
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
-  const main = look.digest(others.map((each) => look.digest(textOf(each))).join());
-  const found = { main, all: shortDigest(look, main + tasks.map(textOf).join()) };
-  digests.set(manifests, found);
-  return found;
-}
+  const main = digest(others.map((each) => digestManifest(each, digest)).join());
+  return { main, all: shortDigest({ digest }, main + tasks.map(textOf).join()) };
+});
+
+const digestManifest = memoize((manifest: Manifest, digest: Digest) => digest(textOf(manifest)));
 
 function textOf(manifest: Manifest): string {
   return manifest.digest ?? canonicalText(manifest.body);
 }
 
-function shortDigest({ digest }: Look, text: string): string {
+function shortDigest({ digest }: Pick<Look, "digest">, text: string): string {
   return digest(text).slice(0, 16);
 }

@@ -7,6 +7,7 @@ import type { ReasonCode } from "../../rollout/verdict.ts";
 import { findLockstepInto, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
+import { isBlocked } from "../model/plan.ts";
 
 /** By member, what is to be known: the circle, and how a person ends it. */
 export type Deadlocks = ReadonlyMap<ObjectKey, string>;
@@ -32,10 +33,12 @@ export function findDeadlocks(world: World, orphans: readonly OrphanPlan[]): Dea
 }
 
 /** Where nobody waits under rule (L), all waits are edges of Git, and orphans wait for others only. */
-function mayBeClosed({ decided }: World): boolean {
-  return [...decided.values()].some(({ blockers }) =>
-    blockers.some(({ reason }) => reason === "VersionAhead"),
-  );
+function mayBeClosed(world: World): boolean {
+  return world.findPlans(waitsForDependent).length > 0;
+}
+
+function waitsForDependent({ blockers }: ObjectPlan): boolean {
+  return blockers.some(({ reason }) => reason === "VersionAhead");
 }
 
 /** Those that stay held whatever the others may do: each waits for another of them. Targets come first, so a chain ends in one round. */
@@ -92,7 +95,10 @@ type Waits = ReadonlyMap<ObjectKey, readonly FirmWait[]>;
  * and with nothing else that is to be expected.
  */
 function findFirmWaits(world: World, orphans: readonly OrphanPlan[]): Waits {
-  const held = [...world.decided].map(([key, plan]) => [key, waitsOf(key, plan, world)] as const);
+  const held = world.findPlans(isBlocked).map((plan) => {
+    const key = objectKey(plan.ref.id);
+    return [key, waitsOf(key, plan, world)] as const;
+  });
   const ids = new Map(orphans.map(({ ref }) => [objectKey(ref.id), ref.id] as const));
   const going = orphans.map(
     (orphan) => [objectKey(orphan.ref.id), waitsOfOrphan(orphan, ids, world)] as const,

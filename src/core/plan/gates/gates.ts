@@ -17,7 +17,9 @@ import type { Party } from "../../rollout/party.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { findLockstepInto, findParty, isFresh, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
+import type { Desired } from "../model/look.ts";
 import type { ChosenMode } from "../model/mode.ts";
+import type { ObjectPlan } from "../model/plan.ts";
 import { findRollLimit } from "../restart/roll-limit.ts";
 import { findUnreadSources } from "../restart/sources.ts";
 import { findExternal, isExternalFresh } from "./external.ts";
@@ -238,13 +240,16 @@ function findEarlierWaveEdges({ key, manifest }: ObjectCase, world: World): read
   if (before.every((target) => world.cases.get(target)?.isPending)) {
     return [];
   }
-  const edges: Edge[] = [];
-  for (const [target, { ref, phase, step }] of world.decided) {
-    const isSettled = (phase === "Ready" || phase === "Done") && step === undefined;
-    if (isSettled || (waves.byObject.get(target) ?? own) >= own || awaited.has(target)) continue;
-    edges.push(waveEdge(manifest.id, ref.id));
-  }
-  return edges.filter((edge) => !waves.overridden.has(pairOf(edge)));
+  return world
+    .findPlans(waveIfUnsettled, own)
+    .filter(({ ref }) => !awaited.has(objectKey(ref.id)))
+    .map(({ ref }) => waveEdge(manifest.id, ref.id))
+    .filter((edge) => !waves.overridden.has(pairOf(edge)));
+}
+
+function waveIfUnsettled({ ref, phase, step }: ObjectPlan, { graph }: Desired): number | false {
+  const isSettled = (phase === "Ready" || phase === "Done") && step === undefined;
+  return !isSettled && (graph.waves?.byObject.get(objectKey(ref.id)) ?? false);
 }
 
 /** Why we do not change an object whatever Git says, in words about it; `undefined`: we do. */

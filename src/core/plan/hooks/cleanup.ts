@@ -1,9 +1,10 @@
 import { cannotStart, statusOf } from "../../hooks/task.ts";
+import type { Hook } from "../../manifest/hook-annotations.ts";
 import { isHookTask } from "../../manifest/hook-annotations.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
-import { isFresh, type World } from "../context/world.ts";
+import { isFresh, selectOrphan, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findKeepingMark } from "../policy/keep.ts";
@@ -11,7 +12,7 @@ import { findKeepingMark } from "../policy/keep.ts";
 /** The deletes that delete policies and TTLs ask for. They bypass the prune limit, because Git still has the objects. */
 export function planHookDeletes(world: World): readonly OrphanPlan[] {
   const { nowMs } = world.look;
-  return [...world.cases.values()].flatMap((item): OrphanPlan[] => {
+  return listHooks(world).flatMap((item): OrphanPlan[] => {
     const {
       ref,
       live,
@@ -41,8 +42,8 @@ function isDeletable({ isMember, mode, skipping }: ObjectCase): boolean {
 }
 
 /** Why no orphan may be pruned yet: the previous version is in use until the hooks before the rollout have completed. */
-export function findHookHold({ cases }: World): string | undefined {
-  const open = [...cases.values()].find(
+export function findHookHold(world: World): string | undefined {
+  const open = listHooks(world).find(
     ({ manifest: { hook }, ended }) =>
       hook?.isTask === true && hook.phase !== "post" && ended !== "complete",
   );
@@ -51,17 +52,22 @@ export function findHookHold({ cases }: World): string | undefined {
 
 /** Unfinished runs that a task must not overlap: its own, and those of hooks that Git has since renamed or removed. */
 export function findEarlierRuns(item: ObjectCase, world: World): readonly ObjectId[] {
-  const orphans =
-    activeOrphans.get(world) ??
-    [...world.look.members]
-      .filter((key) => !world.cases.has(key))
-      .flatMap((key) => findActiveTask(key, world) ?? []);
-  activeOrphans.set(world, orphans);
+  const orphans = world.shared(findActiveOrphans);
   const own = findActiveTask(item.key, world);
   return own === undefined ? orphans : [own, ...orphans];
 }
 
-const activeOrphans = new WeakMap<World, readonly ObjectId[]>();
+function findActiveOrphans(world: World): readonly ObjectId[] {
+  return [...world.select(selectOrphan).keys()].flatMap((key) => findActiveTask(key, world) ?? []);
+}
+
+function listHooks(world: World): readonly ObjectCase[] {
+  return [...world.select(selectHook).keys()].flatMap((key) => world.cases.get(key) ?? []);
+}
+
+function selectHook(key: ObjectKey, { cases }: World): Hook | undefined {
+  return cases.get(key)?.manifest.hook;
+}
 
 /** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
 export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefined {

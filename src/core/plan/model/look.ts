@@ -1,5 +1,7 @@
+import { dequal } from "dequal";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { Mode } from "../../base/mode.ts";
 import type { Transferred } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
@@ -18,7 +20,7 @@ import type { IgnoreRule } from "../../released/ignore-rule.ts";
 import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
 import type { SourceView } from "../../restart/source-view.ts";
-import type { HealthRules } from "../../rollout/health-rule.ts";
+import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import type { ExternalReading } from "../../rollout/versions/external.ts";
 import type { NotedSources } from "./noted-sources.ts";
@@ -256,6 +258,7 @@ export const NO_MEMORY: ObjectMemory = {
   verified: undefined,
   uid: "",
   appliedRevision: "",
+  appliedDigest: undefined,
   preflight: undefined,
   refused: undefined,
   progress: undefined,
@@ -291,13 +294,22 @@ export function isOfSibling(object: JsonObject, { applySetId, earlierSets }: Sib
   return partOf === applySetId || earlierSets.has(partOf);
 }
 
-/** The look with the config's health rules beside the readings of their kinds. */
-export function withHealthRules(look: Look): Look {
-  const { health } = look.rules;
-  if (health.size === 0) return look;
-  const readings = [...look.readings].map(([key, reading]) => {
-    const rule = health.get(kindKey(idOf(reading.object)));
-    return [key, rule === undefined ? reading : { ...reading, rule }] as const;
-  });
-  return { ...look, readings: new Map(readings) };
+/** An object's rollout status, with the configured health rule of its kind. */
+export function findReadingWithRule(
+  key: ObjectKey,
+  { readings, rules }: Look,
+): RolloutReading | undefined {
+  const reading = readings.get(key);
+  if (reading === undefined || rules.health.size === 0) return reading;
+  const rule = rules.health.get(kindKey(idOf(reading.object)));
+  return rule === undefined ? reading : withRule(reading, rule);
+}
+
+const withRule = memoize(
+  (reading: RolloutReading, rule: HealthRule): RolloutReading => ({ ...reading, rule }),
+);
+
+/** A repeated preflight counts as news even with the same outcome, because a refusal extends the backoff. */
+export function isSameMemory(a: ObjectMemory | undefined, b: ObjectMemory): boolean {
+  return a?.preflight === b.preflight && dequal(a, b);
 }

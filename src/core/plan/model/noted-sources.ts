@@ -1,4 +1,4 @@
-import { marksText, NO_MARKS, type RestartMarks } from "../../restart/marks.ts";
+import { marksText, type RestartMarks } from "../../restart/marks.ts";
 
 /** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
 export interface NotedSources {
@@ -24,13 +24,4 @@ export function noteSources(
   if (present === undefined) return undefined;
   const carried = marksText(present);
   return carried === marksText(marks) ? undefined : { carried, marks };
-}
-
-/** Whether two notes say the same: memory that is the same is told by it. */
-export function isSameNote(a: NotedSources | undefined, b: NotedSources | undefined): boolean {
-  return textOf(a) === textOf(b);
-}
-
-function textOf(noted: NotedSources | undefined): string {
-  return `${noted?.carried ?? ""}\n\n${marksText(noted?.marks ?? NO_MARKS)}`;
 }

@@ -143,7 +143,11 @@ export interface Plan {
   readonly questions: readonly Question[];
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
+  /** Those of `objects` that are not at rest (`isActive`), ask something, or learned something new; in the same order. */
+  readonly active: readonly ObjectPlan[];
   readonly orphans: readonly OrphanPlan[];
+  /** Keys of `Look.memory` that are neither in Git nor orphans. */
+  readonly forgotten: readonly ObjectKey[];
   /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */
   readonly hookState?: string | undefined;
   /** Targets outside the cluster on whose answers the decision rests. */
@@ -197,4 +201,21 @@ export function isBeside({ why }: Pick<WriteStep, "why">): boolean {
 /** A step after which the object wants what it wanted before: nothing of Git is rolled out by it. */
 export function isOfNoChange({ why }: Pick<WriteStep, "why">): boolean {
   return why === "revert" || isBeside({ why });
+}
+
+export function isBlocked({ blockers }: ObjectPlan): boolean {
+  return blockers.length > 0;
+}
+
+/** Whether there is anything to do, wait for or report beyond the object's status. */
+export function isActive(plan: ObjectPlan): boolean {
+  const { step, answer, refusal, lookAgainAtMs, learned } = plan;
+  return (
+    (plan.action !== "keep" && plan.action !== "skip") ||
+    (step ?? answer ?? refusal ?? lookAgainAtMs ?? learned.refused ?? learned.fights.whole) !==
+      undefined ||
+    plan.blockers.length + plan.drifts.length + plan.left.size + learned.lostRaces > 0 ||
+    plan.isUnsettled ||
+    plan.waitsForLook
+  );
 }

@@ -6,6 +6,7 @@ import { indexObjects } from "../../graph/model/object-set.ts";
 import { isFinishedTask } from "../../hooks/task.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
+import { objectAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
@@ -36,16 +37,35 @@ export function findLiveDependents(
   world: World,
   orphans: ReadonlyMap<ObjectKey, { readonly object: JsonObject }>,
 ): LiveDependents {
-  const gone = [...orphans.values()].map(({ object }) =>
-    graphObject(withoutForeignOrder(object, world.look.rules)),
+  const { desired, rules, siblings } = world.look;
+  const live = world.select(selectLive);
+  const others = siblings.flatMap(({ name, manifests, associations }) => [
+    name,
+    manifests,
+    associations,
+  ]);
+  // An orphan can be held for days, and this builds graphs of the whole stack.
+  return world.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
+    indexDependents(world, live, orphans),
   );
+}
+
+function indexDependents(
+  world: World,
+  live: ReadonlyMap<ObjectKey, LiveObject>,
+  orphans: ReadonlyMap<ObjectKey, unknown>,
+): LiveDependents {
+  const gone = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
   const { associations } = world.look.rules;
   const ofGit = wantedSets(world).flatMap(
     (set) => dependentsOf([...set.objects, ...gone], { ...set, isInGit: true, orphans }).pairs,
   );
   const known = new Set(ofGit.map(pairOf));
   const side = { associations, stack: "", isInGit: false, orphans };
-  const ofLive = dependentsOf(liveObjects(world), side);
+  const ofLive = dependentsOf(
+    [...live.values()].filter(({ isFinished }) => !isFinished),
+    side,
+  );
   // Waves join neighbours only: those of the orphans are found as if nothing stayed between them.
   const among = dependentsOf(gone, side);
   const lives = [...ofLive.pairs, ...among.pairs].filter((each) => !known.has(pairOf(each)));
@@ -115,15 +135,16 @@ function dependentsOf(
   return { pairs, problem: unread?.problem.what };
 }
 
-function liveObjects({ look }: World): readonly GraphObject[] {
-  return [...look.sightings.values()].flatMap((sighting) =>
-    sighting.kind === "present" && !isFinishedTask(sighting.object)
-      ? [graphObject(withoutForeignOrder(sighting.object, look.rules))]
-      : [],
-  );
+interface LiveObject extends GraphObject {
+  readonly isFinished: boolean;
 }
 
-function graphObject(object: JsonObject): GraphObject {
-  const id = idOf(object);
-  return { id, body: object, where: objectKey(id) };
+/** Without the fields that a status update changes, none of which makes an edge. */
+function selectLive(key: ObjectKey, { look }: World): LiveObject | undefined {
+  const sighting = look.sightings.get(key);
+  if (sighting?.kind !== "present") return undefined;
+  const object = withoutForeignOrder(sighting.object, look.rules);
+  const metadata = { ...objectAt(object, "metadata"), resourceVersion: null, managedFields: null };
+  const body = { ...object, metadata, status: null };
+  return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
 }

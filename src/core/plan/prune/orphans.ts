@@ -1,6 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
-import { compareText } from "../../base/text.ts";
+import { memoize } from "../../base/memoize.ts";
 import { isHookTask } from "../../manifest/hook-annotations.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
@@ -11,7 +11,7 @@ import {
   uidOf,
 } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, type ObjectRef } from "../../object/object-id.ts";
-import { ask, type World } from "../context/world.ts";
+import { ask, selectOrphan, type World } from "../context/world.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { manifestAtKey } from "../model/look.ts";
 import { type ChosenMode, chooseMode, modeIn } from "../model/mode.ts";
@@ -88,22 +88,25 @@ function once<Value>(find: () => Value): () => Value {
 }
 
 function findOrphans(world: World): readonly Orphan[] {
-  const { look, cases } = world;
-  const wanted = new Set([...cases.values()].flatMap(({ live }) => (live ? [uidOf(live)] : [])));
-  return [...look.members]
-    .filter((key) => !cases.has(key))
-    .toSorted(compareText)
-    .flatMap((key) => {
-      const sighting = look.sightings.get(key);
-      if (sighting?.kind !== "present") return [];
-      const { object } = sighting;
-      // The same object, served by another group as well.
-      if (wanted.has(uidOf(object))) return [];
-      const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-      const keep = findKeepReason(object, look) ?? explainKeptByMode({ key, ref, object }, world);
-      return [{ key, ref, object, keep }];
-    });
+  const members = [...world.select(selectOrphan)];
+  if (members.length === 0) return [];
+  const wanted = toSet(world.select(selectWantedUid));
+  return members.flatMap(([key, object]) => {
+    // The same object, served by another group as well.
+    if (wanted.has(uidOf(object))) return [];
+    const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
+    const keep =
+      findKeepReason(object, world.look) ?? explainKeptByMode({ key, ref, object }, world);
+    return [{ key, ref, object, keep }];
+  });
 }
+
+function selectWantedUid(key: ObjectKey, { cases }: World): string | undefined {
+  const live = cases.get(key)?.live;
+  return live && uidOf(live);
+}
+
+const toSet = memoize((uids: ReadonlyMap<ObjectKey, string>) => new Set(uids.values()));
 
 function findBrake(going: readonly Orphan[], { look }: World): string | undefined {
   return findPruneBrake(

@@ -1,7 +1,8 @@
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { isFresh, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import { isBlocked } from "../model/plan.ts";
 
 /**
  * A workload or custom object whose change is not rolled out may still use what Git dropped together with the reference to it:
@@ -15,9 +16,9 @@ export function findUnsettled(
   orphans: ReadonlyMap<ObjectKey, unknown>,
 ): string | undefined {
   const waiting = findHeldBehind(world, orphans);
-  const running = [...world.decided.values()].filter(
-    (plan) => runsSomething(plan.ref.id) && isOurs(plan, world) && !waiting.has(plan),
-  );
+  const running = world
+    .findPlans(runsSomething)
+    .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
   const moving = running.find((plan) => !isAtRest(plan, world));
   const [unsettled] = moving === undefined ? findUnread(running, world) : [moving];
   return unsettled === undefined
@@ -39,18 +40,20 @@ function findHeldBehind(
 ): ReadonlySet<ObjectPlan> {
   const keys = new Set<ObjectKey>(orphans.keys());
   const held = new Set<ObjectPlan>();
+  const blocked = world.findPlans(isBlocked);
   for (let size = -1; size < held.size; ) {
     size = held.size;
-    for (const [key, plan] of world.decided) {
+    for (const plan of blocked) {
       if (!plan.blockers.some(({ to }) => keys.has(objectKey(to)))) continue;
-      keys.add(key);
+      keys.add(objectKey(plan.ref.id));
       held.add(plan);
     }
   }
   return held;
 }
 
-function runsSomething({ group, kind }: ObjectId): boolean {
+function runsSomething({ ref }: ObjectPlan): boolean {
+  const { group, kind } = ref.id;
   const body = { apiVersion: `${group}/v1`, kind };
   return workloadFamilyOf(body) !== undefined || !isBuiltInKind(body);
 }

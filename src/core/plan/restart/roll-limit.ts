@@ -1,3 +1,4 @@
+import { compareText } from "../../base/text.ts";
 import type { Phase } from "../../documents/status-document.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { readMarks } from "../../restart/marks.ts";
@@ -9,6 +10,7 @@ import type { Blocker } from "../../rollout/verdict.ts";
 import { restsAsItIs, type World } from "../context/world.ts";
 import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
+import type { ObjectPlan } from "../model/plan.ts";
 import { phaseOfRollout } from "../result/phase.ts";
 
 /** The origin of a blocker that is a workload which rolls for a source's sake. */
@@ -26,11 +28,11 @@ export function findRollLimit(
 ): readonly Blocker[] {
   if (kind === "revert" || !item.restart.isDue || !item.restart.isAlone) return [];
   if (!restsAsItIs(item.manifest.id, world)) return [];
-  world.rolling ??= findRolling(world);
   const { rollAtOnce } = world.look.rules.restarts;
-  const inTheWay = [...world.cases.values()].filter(
-    (other) => other.key !== item.key && isInTheWay(other, item, world),
-  );
+  const restarting = world.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
+  const inTheWay = [...new Set([...restarting, ...findRollingInTheWay(item, world)])]
+    .toSorted(compareText)
+    .flatMap((key) => world.cases.get(key) ?? []);
   if (inTheWay.length < rollAtOnce) return [];
   return inTheWay.slice(0, rollAtOnce).map(({ manifest }) => ({
     to: manifest.id,
@@ -42,19 +44,37 @@ export function findRollLimit(
   }));
 }
 
-function isInTheWay(other: ObjectCase, item: ObjectCase, world: World): boolean {
-  if (world.decided.get(other.key)?.step?.why === "restart") return true;
-  const rolling = world.rolling?.get(other.key);
-  return rolling === "moves" || (rolling === "stalled" && sharesSource(other, item, world));
+function isRestarting({ step }: ObjectPlan): boolean {
+  return step?.why === "restart";
+}
+
+/** The first ones by key, up to the limit. */
+function findRollingInTheWay(item: ObjectCase, world: World): readonly ObjectKey[] {
+  const found: ObjectKey[] = [];
+  for (const [key, state] of world.shared(findRolling)) {
+    if (found.length >= world.look.rules.restarts.rollAtOnce) break;
+    const other = world.cases.get(key);
+    if (other === undefined || key === item.key) continue;
+    if (state === "moves" || sharesSource(other, item, world)) found.push(key);
+  }
+  return found;
+}
+
+/** Time can turn a rollout into a stall, or end the wait for a first status, but cannot start a rollout. */
+function selectRolling(key: ObjectKey, world: World): true | undefined {
+  const item = world.cases.get(key);
+  const phase = item && phaseOfGiven(item, world);
+  return phase === undefined || phase === "Ready" ? undefined : true;
 }
 
 /** The workloads that were given a content and are not rolled out. What rests until a person acts does not roll. */
-function findRolling(world: World): NonNullable<World["rolling"]> {
+function findRolling(world: World): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
   return new Map(
-    [...world.cases.values()].flatMap((item) => {
-      const phase = phaseOfGiven(item, world);
+    [...world.select(selectRolling).keys()].flatMap((key) => {
+      const item = world.cases.get(key);
+      const phase = item && phaseOfGiven(item, world);
       if (phase === undefined || phase === "Ready") return [];
-      return [[item.key, phase === "Stalled" ? "stalled" : "moves"] as const];
+      return [[key, phase === "Stalled" ? "stalled" : "moves"] as const];
     }),
   );
 }

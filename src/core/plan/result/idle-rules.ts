@@ -1,12 +1,13 @@
 import { escapePathComponent } from "fast-json-patch";
+import { memoize } from "../../base/memoize.ts";
 import type { Lint } from "../../manifest/manifest.ts";
-import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../object/json.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
+import { kindKey, type ObjectId, type ObjectKey } from "../../object/object-id.ts";
 import { matchesSegment } from "../../ownership/fields/pattern.ts";
 import { nameAllowRule } from "../../ownership/rules/allow-rules.ts";
 import { nameIgnoreRule } from "../../released/ignore-rule.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import type { Look } from "../model/look.ts";
+import type { World } from "../context/world.ts";
+import type { StackRules } from "../model/look.ts";
 
 /** Maps of free keys: that nobody has written one yet is no fault of a rule. */
 const FREE_MAPS: readonly string[] = [
@@ -26,26 +27,29 @@ interface Rule {
   readonly names: readonly string[];
   /** Patterns of `matchesPattern`. */
   readonly path: string;
+  readonly untilMs?: number | undefined;
 }
 
-interface Known {
-  readonly id: ObjectId;
-  /** As Git has it, and as it is. */
-  readonly bodies: readonly JsonObject[];
-}
+/** For each rule, whether the object has its path in Git or in the cluster; `undefined` if the rule is for other objects. */
+type Matches = readonly (boolean | undefined)[];
 
 /**
  * Rules of `ignore` and `ownership.allow` with a path that nothing of the stack has, in Git or in the cluster: most likely it is
  * written otherwise. Nothing is said while an object or a kind of the stack could not be seen.
  */
-export function findIdleRules(
-  { rules, sightings, nowMs, unlistable, unparsed }: Look,
-  cases: ReadonlyMap<ObjectKey, ObjectCase>,
-): readonly Lint[] {
-  const written: readonly Rule[] = [
-    ...rules.ignore
-      .filter(({ untilMs }) => untilMs === undefined || nowMs < untilMs)
-      .map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
+export function findIdleRules(world: World): readonly Lint[] {
+  const { rules, desired, nowMs, unlistable, unparsed } = world.look;
+  const written = listRules(rules);
+  if (written.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
+  if (desired.manifests.length === 0 || world.select(selectUncertain).size > 0) return [];
+  return lintRules(world.select(selectMatches), written)
+    .filter((_, index) => nowMs < (written[index]?.untilMs ?? Infinity))
+    .flat();
+}
+
+const listRules = memoize((rules: StackRules): readonly Rule[] =>
+  [
+    ...rules.ignore.map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
       rule.paths.map((path) => ({
         kinds: rule.kinds,
@@ -54,42 +58,37 @@ export function findIdleRules(
         where: nameAllowRule(rule),
       })),
     ),
-  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment)));
-  if (written.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
-  const known = listKnown(cases);
-  const isSeen = [...cases.keys()].every((key) => isCertain(sightings.get(key)?.kind));
-  if (known.length === 0 || !isSeen) return [];
-  return written.flatMap((rule) => findIdleRule(rule, known));
+  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment))),
+);
+
+function selectUncertain(key: ObjectKey, { cases, look }: World): true | undefined {
+  const kind = look.sightings.get(key)?.kind;
+  return cases.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
 }
 
-function isCertain(kind: string | undefined): boolean {
-  return kind === "present" || kind === "absent";
+function selectMatches(key: ObjectKey, { cases, look }: World): Matches | undefined {
+  const item = cases.get(key);
+  if (item === undefined) return undefined;
+  const matches = listRules(look.rules).map((rule) => {
+    if (!isFor(rule, item.manifest.id)) return undefined;
+    const wanted = rule.path.split("/").slice(1);
+    return hasPlace(item.manifest.body, wanted) || hasPlace(item.live ?? null, wanted);
+  });
+  return matches.some((each) => each !== undefined) ? matches : undefined;
 }
 
-function listKnown(cases: ReadonlyMap<ObjectKey, ObjectCase>): readonly Known[] {
-  return [...cases.values()].map(({ live, manifest }) => ({
-    id: manifest.id,
-    bodies: live === undefined ? [manifest.body] : [manifest.body, live],
-  }));
-}
-
-function findIdleRule(rule: Rule, known: readonly Known[]): readonly Lint[] {
-  const concerned = known.filter(({ id }) => isFor(rule, id));
-  const { where } = rule;
-  if (concerned.length === 0) {
-    return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
-  }
-  const wanted = rule.path.split("/").slice(1);
-  const isMet = concerned.some(({ bodies }) => bodies.some((body) => hasPlace(body, wanted)));
-  if (isMet) return [];
-  const [first] = concerned;
-  const others = concerned.length - 1;
-  const named = first === undefined ? "" : objectKey(first.id);
-  const of = others === 0 ? named : `${named} and ${others} more`;
-  return [
-    { where, what: `has no effect now: neither Git nor the cluster has ${rule.path} on ${of}` },
-  ];
-}
+const lintRules = memoize((objects: ReadonlyMap<ObjectKey, Matches>, rules: readonly Rule[]) =>
+  rules.map(({ where, path }, index): readonly Lint[] => {
+    const concerned = [...objects].filter(([, matches]) => matches[index] !== undefined);
+    const first = concerned[0]?.[0];
+    if (first === undefined) {
+      return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
+    }
+    if (concerned.some(([, matches]) => matches[index] === true)) return [];
+    const of = concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
+    return [{ where, what: `has no effect now: neither Git nor the cluster has ${path} on ${of}` }];
+  }),
+);
 
 function isFor({ kinds, names }: Rule, id: ObjectId): boolean {
   return (

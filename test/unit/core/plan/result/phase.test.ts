@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { buildWorld } from "../../../../../src/core/plan/context/world.ts";
+import { PlanState } from "../../../../../src/core/plan/incremental/state.ts";
 import type { ObjectMemory } from "../../../../../src/core/plan/model/look.ts";
 import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/result/decision.ts";
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
@@ -65,7 +65,7 @@ function phaseOf(seen: Seen): PhaseDecision {
     memory: memoryOf({ [key]: { appliedRevision, ...seen.memory } }),
   });
   const readings = new Map(seen.isUnread === true ? [] : [[key, seen.reading] as const]);
-  const world = buildWorld({ ...look, readings });
+  const world = new PlanState({ ...look, readings }).world;
   const item = world.cases.get(key);
   if (item === undefined) throw new Error(`no case of ${key}`);
   return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, world);

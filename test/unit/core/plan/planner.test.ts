@@ -2,7 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../src/core/plan/model/look.ts";
+import { manifestAtKey } from "../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../src/core/plan/plan-pass.ts";
+import { Planner } from "../../../../src/core/plan/planner.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
@@ -18,6 +20,7 @@ import {
   readingOf,
   rulesOf,
 } from "../../../support/plan/look-builder.ts";
+import { findChangedKeys } from "../../../support/plan/look-changes.ts";
 import { planLines } from "../../../support/plan/plan-lines.ts";
 
 const ID = "ConfigMap/shop/a";
@@ -29,7 +32,6 @@ const live = appliedAt(a, NEW);
 function restedLook(object: JsonObject): Look {
   const first = decide(lookOf({ git: [a], live: [object] }));
   const look = { ...first.look, memory: learnOutcomes(first.plan, new Map(), first.look) };
-  planPass(look);
   return look;
 }
 
@@ -62,17 +64,27 @@ function withLive(look: Look, object: JsonObject): Look {
   };
 }
 
-describe("decideOnce", () => {
-  test("an object at rest is not decided again while nothing that it rests on changes", () => {
+describe("an object at rest", () => {
+  test("keeps its plan while nothing that it read changes", () => {
     const look = restedLook(live);
-    expect(planPass(again(look)).objects[0]).toBe(planPass(look).objects[0]);
+    const planner = new Planner();
+    const { objects } = planner.plan(look, "all");
+    expect(planner.plan(again(look), new Set()).objects).toBe(objects);
+    expect(planner.plan(again(look), new Set([keyFrom(ID)])).objects).toBe(objects);
     expect(planLines(planPass(again(look)))).toEqual([`keep ${ID} [Ready]`]);
   });
 
   test.each<{ readonly what: string; readonly change: (look: Look) => Look }>([
     { what: "the live object", change: (look) => withLive(look, edited()) },
     { what: "Git", change: (look) => ({ ...look, desired: desiredOf([a2]) }) },
-    { what: "the commit in force", change: (look) => ({ ...look, desired: desiredOf([a], OLD) }) },
+    {
+      what: "the commit in force",
+      change: (look) => ({
+        ...look,
+        desired: desiredOf([a], OLD),
+        earlier: new Map([[manifestAtKey(keyFrom(ID), NEW), a]]),
+      }),
+    },
     { what: "the mode", change: (look) => ({ ...look, rules: rulesOf({ mode: "off" }) }) },
     { what: "the memory", change: (look) => ({ ...look, memory: new Map() }) },
     { what: "its pods", change: (look) => withReading(look, { pods: [yaml("kind: Pod")] }) },
@@ -94,10 +106,11 @@ describe("decideOnce", () => {
     },
   ])("$what changed: the decision is that of a look that knows no earlier one", ({ change }) => {
     const look = restedLook(live);
-    const before = planPass(look).objects[0];
+    const planner = new Planner();
+    planner.plan(look, "all");
     const changed = change(look);
-    const plan = planPass(changed);
-    expect(plan.objects[0]).not.toBe(before);
+    const plan = planner.plan(changed, findChangedKeys(look, changed));
+    expect(plan).toEqual(planPass(changed));
     // Clones have never been decided on.
     expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
   });

@@ -1,0 +1,141 @@
+import { dequal } from "dequal";
+import { invariant } from "../../base/invariant.ts";
+import { haveSameItems } from "../../base/memoize.ts";
+import type { ObjectKey } from "../../object/object-id.ts";
+import type { ReleaseGrounds } from "../../released/releases.ts";
+import type { World } from "../context/world.ts";
+import { describeRollout, findGatedEdges } from "../desired/hook-rollout.ts";
+import { hasChange } from "../desired/hook-runs.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { describeCase } from "../desired/object-case.ts";
+import { findReleaseGrounds } from "../desired/released-paths.ts";
+import type { Desired, Look } from "../model/look.ts";
+import type { Entries, Entry } from "./entries.ts";
+import { findDifferentKeys } from "./entries.ts";
+import type { Input } from "./reads.ts";
+import { Readers } from "./reads.ts";
+import type { TrackedWorld } from "./tracked-world.ts";
+import { ALL_EDGES, BEFORE_ALL } from "./tracked-world.ts";
+
+/** The first stage of a plan: the state of each object in Git, then the hooks and the edges that they add. */
+export class CaseTable {
+  readonly #world: TrackedWorld;
+  readonly #entries: Entries;
+  readonly #readers = new Readers<Entry>();
+  readonly #dirty = new Set<Entry>();
+  #autoscalers: Look["autoscalers"] = { live: [], unlisted: new Map() };
+  #grounds: ReleaseGrounds | undefined;
+  #desired: Desired | undefined;
+  #hooks: readonly Entry[] = [];
+  #hookState: string | undefined;
+  #edgeInputs: readonly unknown[] = [];
+
+  constructor(world: TrackedWorld, entries: Entries) {
+    this.#world = world;
+    this.#entries = entries;
+  }
+
+  get hookState(): string | undefined {
+    return this.#hookState;
+  }
+
+  invalidate(entry: Entry): void {
+    this.#dirty.add(entry);
+  }
+
+  invalidateReaders(input: Input): void {
+    for (const entry of this.#readers.of(input)) this.#dirty.add(entry);
+  }
+
+  remove(entry: Entry): void {
+    this.#readers.set(entry, []);
+  }
+
+  /** @returns The inputs that changed. */
+  update(look: Look): readonly Input[] {
+    this.#updateGrounds(look);
+    if (look.desired !== this.#desired) {
+      this.#hooks = this.#entries.listed.filter(({ manifest }) => manifest.hook !== undefined);
+    }
+    this.#desired = look.desired;
+    const changed = [...this.#dirty].filter((entry) => this.#describe(entry)).map(({ key }) => key);
+    this.#dirty.clear();
+    return [...changed, ...this.#updateHooks(look)];
+  }
+
+  /** A commit skips objects at rest, whose intents then name an earlier revision. This stamps one before it is planned again. */
+  restamp(entry: Entry): void {
+    if (entry.described?.wanted.revision !== this.#desired?.revision) this.#describe(entry);
+  }
+
+  #describe(entry: Entry): boolean {
+    const grounds = this.#grounds;
+    invariant(grounds !== undefined, "released paths are indexed before objects are described");
+    const { value, inputs } = this.#world.run(BEFORE_ALL, entry.key, () =>
+      describeCase(entry.manifest, this.#world.look, grounds),
+    );
+    this.#readers.set(entry, inputs);
+    entry.described = value;
+    return (
+      (entry.manifest.hook === undefined || entry.base === undefined) && this.#setBase(entry, value)
+    );
+  }
+
+  #setBase(entry: Entry, item: ObjectCase): boolean {
+    const hasChanged = !isSameCase(entry.base, item);
+    entry.base = item;
+    if (hasChanged) this.#world.noteObjectChange(entry.key);
+    return hasChanged;
+  }
+
+  #updateGrounds(look: Look): void {
+    const { live, ...rest } = look.autoscalers;
+    const { live: knownLive, ...knownRest } = this.#autoscalers;
+    const isSameRest = dequal(rest, knownRest);
+    if (isSameRest && look.desired === this.#desired && haveSameItems(live, knownLive)) return;
+    const before = this.#grounds?.autoscalers ?? new Map<ObjectKey, unknown>();
+    this.#autoscalers = { ...rest, live: [...live], unlisted: new Map(rest.unlisted) };
+    this.#grounds = findReleaseGrounds({ ...look, autoscalers: this.#autoscalers });
+    const affected = isSameRest
+      ? findDifferentKeys(before, this.#grounds.autoscalers).flatMap(
+          (key) => this.#entries.get(key) ?? [],
+        )
+      : this.#entries.listed;
+    for (const entry of affected) this.#dirty.add(entry);
+  }
+
+  #updateHooks({ desired: { graph } }: Look): readonly Input[] {
+    for (const entry of this.#hooks) this.restamp(entry);
+    const hooks = this.#hooks.flatMap(({ described }) => described ?? []);
+    const rollout = describeRollout(this.#world.look, {
+      hooks,
+      get: (key) => this.#entries.get(key)?.described,
+      some: (test) =>
+        this.#entries.listed.some(({ described }) => described !== undefined && test(described)),
+      hasMainChange: hooks.length > 0 && this.#world.select(selectMainChange).size > 0,
+    });
+    this.#hookState = rollout.state;
+    const changed = rollout.cases.flatMap((item) => {
+      const entry = this.#entries.get(item.key);
+      return entry !== undefined && this.#setBase(entry, item) ? [item.key] : [];
+    });
+    const edgeInputs = [graph.edges, graph.hooks, ...rollout.unfinished];
+    if (haveSameItems(edgeInputs, this.#edgeInputs)) return changed;
+    this.#edgeInputs = edgeInputs;
+    const dependents = this.#world.setEdges(findGatedEdges(graph, rollout.unfinished));
+    for (const key of dependents) this.#world.noteObjectChange(key);
+    return [...changed, ...dependents, ALL_EDGES];
+  }
+}
+
+/** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
+export function isSameCase(a: ObjectCase | undefined, b: ObjectCase): boolean {
+  return a?.sighting === b.sighting && a?.memory === b.memory && dequal(a, b);
+}
+
+function selectMainChange(key: ObjectKey, { cases }: World): true | undefined {
+  const item = cases.get(key);
+  return item !== undefined && item.manifest.hook === undefined && hasChange(item)
+    ? true
+    : undefined;
+}

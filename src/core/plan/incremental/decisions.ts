@@ -1,0 +1,181 @@
+import { dequal } from "dequal";
+import { invariant } from "../../base/invariant.ts";
+import { isQuiet } from "../../drift/fights/fight.ts";
+import { paceRules } from "../../restart/rate-limit.ts";
+import { decideObject } from "../apply/object-decision.ts";
+import type { World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { decideHook } from "../hooks/decision.ts";
+import type { Look } from "../model/look.ts";
+import { isSameMemory } from "../model/look.ts";
+import type { ObjectPlan, Plan } from "../model/plan.ts";
+import { isActive } from "../model/plan.ts";
+import { markCase } from "../restart/marks.ts";
+import type { CaseTable } from "./cases.ts";
+import { isSameCase } from "./cases.ts";
+import type { Entries, Entry } from "./entries.ts";
+import { byRank } from "./entries.ts";
+import type { Input } from "./reads.ts";
+import { include, Readers } from "./reads.ts";
+import type { Requests, TrackedWorld } from "./tracked-world.ts";
+
+/** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
+export class DecisionTable {
+  readonly #world: TrackedWorld;
+  readonly #entries: Entries;
+  readonly #cases: CaseTable;
+  readonly #readers = new Readers<Entry>();
+  readonly #dirty = new Set<Entry>();
+  readonly #active = new Set<Entry>();
+  /** When time alone may change each plan. */
+  readonly #expiriesMs = new Map<Entry, number>();
+  readonly #requests = new Map<Entry, Requests>();
+  #ordered: readonly Entry[] = [];
+  /** By rank: 1 while the object waits for its turn in `update`. */
+  #queue = new Uint8Array(0);
+  #objects: readonly ObjectPlan[] = [];
+
+  constructor(world: TrackedWorld, entries: Entries, cases: CaseTable) {
+    this.#world = world;
+    this.#entries = entries;
+    this.#cases = cases;
+  }
+
+  get active(): ReadonlySet<Entry> {
+    return this.#active;
+  }
+
+  invalidate(entry: Entry): void {
+    this.#dirty.add(entry);
+  }
+
+  invalidateReaders(input: Input): void {
+    for (const entry of this.#readers.of(input)) this.#dirty.add(entry);
+  }
+
+  remove(entry: Entry): void {
+    this.#readers.set(entry, []);
+    for (const each of [this.#dirty, this.#active, this.#expiriesMs, this.#requests])
+      each.delete(entry);
+  }
+
+  /** Includes the objects that are still undecided, because their timers are unknown. */
+  findExpired(nowMs: number): readonly Entry[] {
+    const expired = [...this.#dirty];
+    for (const [entry, expiryMs] of this.#expiriesMs) if (expiryMs <= nowMs) expired.push(entry);
+    return expired;
+  }
+
+  /** Also repeats the requests of all objects to the running computation. */
+  update(): Pick<Plan, "objects" | "active"> {
+    const shared = this.#world.refreshShared((input) => this.#readers.of(input).size > 0);
+    for (const input of shared) this.invalidateReaders(input);
+    const { ordered } = this.#entries;
+    const changed = this.#decideDirty(ordered);
+    if (ordered !== this.#ordered) this.#objects = plansOf(ordered);
+    else if (changed.length > 0) this.#objects = withPlans(this.#objects, changed);
+    this.#ordered = ordered;
+    for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b)))
+      this.#world.request(requests);
+    return { objects: this.#objects, active: plansOf([...this.#active].toSorted(byRank)) };
+  }
+
+  #decideDirty(ordered: readonly Entry[]): readonly Entry[] {
+    if (this.#queue.length !== ordered.length) this.#queue = new Uint8Array(ordered.length);
+    const queue = this.#queue;
+    for (const { rank } of this.#dirty) queue[rank] = 1;
+    this.#dirty.clear();
+    const changed: Entry[] = [];
+    for (let rank = queue.indexOf(1); rank >= 0; rank = queue.indexOf(1, rank)) {
+      queue[rank] = 0;
+      const entry = ordered[rank];
+      if (entry !== undefined && this.#decide(entry)) changed.push(entry);
+    }
+    return changed;
+  }
+
+  /** @returns Whether its plan changed. */
+  #decide(entry: Entry): boolean {
+    const { key, rank, marked, plan: before } = entry;
+    this.#cases.restamp(entry);
+    const {
+      value: { item, plan },
+      inputs,
+      requests,
+    } = this.#world.run(rank, key, () => decideEntry(entry, this.#world));
+    this.#readers.set(entry, inputs);
+    if (requests === undefined) this.#requests.delete(entry);
+    else this.#requests.set(entry, requests);
+    this.#classify(entry, plan);
+    const hasChanged = !isSamePlan(before, plan);
+    if (hasChanged) {
+      entry.plan = plan;
+      this.#world.notePlanChange(entry, before);
+    }
+    const readers = this.#readers.of(key);
+    if (readers.size > 0 && (hasChanged || !isSameCase(marked, item))) {
+      for (const reader of readers) if (reader.rank > rank) this.#queue[reader.rank] = 1;
+    }
+    return hasChanged;
+  }
+
+  #classify(entry: Entry, plan: ObjectPlan): void {
+    const { look } = this.#world;
+    const hasLearned = !isSameMemory(look.memory.get(entry.key), plan.learned);
+    include(this.#active, entry, hasLearned || this.#requests.has(entry) || isActive(plan));
+    // What is learned may contain the current time, and the timer of a hook hides its other timers.
+    const isTimed = hasLearned || entry.manifest.hook !== undefined || isRateLimited(plan, look);
+    const expiryMs = isTimed ? look.nowMs : findExpiry(plan, look);
+    if (expiryMs === Infinity) this.#expiriesMs.delete(entry);
+    else this.#expiriesMs.set(entry, expiryMs);
+  }
+}
+
+function decideEntry(
+  entry: Entry,
+  world: World,
+): { readonly item: ObjectCase; readonly plan: ObjectPlan } {
+  invariant(entry.base !== undefined, "objects are described before they are decided");
+  entry.marked = entry.base;
+  const item = markCase(entry.base, world);
+  entry.marked = item;
+  const { hook } = item.manifest;
+  return {
+    item,
+    plan: hook === undefined ? decideObject(item, world) : decideHook(item, hook, world),
+  };
+}
+
+function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
+  return a?.phase === b.phase && isSameMemory(a.learned, b.learned) && dequal(a, b);
+}
+
+function findExpiry({ lookAgainAtMs = Infinity, learned }: ObjectPlan, { nowMs }: Look): number {
+  const retryAtMs = learned.refused?.retryAtMs ?? 0;
+  return retryAtMs > nowMs ? Math.min(lookAgainAtMs, retryAtMs) : lookAgainAtMs;
+}
+
+/** Budgets for reverts and restarts change continuously until their window has passed. */
+function isRateLimited(
+  { learned: { fights, restarts } }: ObjectPlan,
+  { rules, nowMs }: Look,
+): boolean {
+  return (
+    (fights.whole !== undefined && !isQuiet(fights.whole, { rules: rules.fights, nowMs })) ||
+    (restarts.whole !== undefined &&
+      !isQuiet(restarts.whole, { rules: paceRules(rules.restarts, rules.fights), nowMs }))
+  );
+}
+
+function plansOf(entries: readonly Entry[]): readonly ObjectPlan[] {
+  return entries.map(({ plan }) => plan).filter((plan) => plan !== undefined);
+}
+
+function withPlans(
+  objects: readonly ObjectPlan[],
+  changed: readonly Entry[],
+): readonly ObjectPlan[] {
+  const copy = [...objects];
+  for (const { rank, plan } of changed) if (plan !== undefined) copy[rank] = plan;
+  return copy;
+}

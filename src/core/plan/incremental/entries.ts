@@ -1,0 +1,157 @@
+import { dequal } from "dequal";
+import { haveSameItems } from "../../base/memoize.ts";
+import { compareText } from "../../base/text.ts";
+import type { Graph } from "../../graph/model/edge.ts";
+import type { Manifest } from "../../manifest/manifest.ts";
+import type { ObjectKey } from "../../object/object-id.ts";
+import { objectKey } from "../../object/object-id.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import type { Desired, Look } from "../model/look.ts";
+import { manifestAtKey } from "../model/look.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import { subjectOf } from "./reads.ts";
+
+/** What the planner keeps about one object in Git. */
+export interface Entry {
+  readonly key: ObjectKey;
+  manifest: Manifest;
+  tier: number;
+  /** Position in planning order. */
+  rank: number;
+  /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
+  applied: { readonly revision: string; readonly manifest: Manifest } | undefined;
+  described: ObjectCase | undefined;
+  /** `described`, plus the progress of a hook. */
+  base: ObjectCase | undefined;
+  /** `base`, plus restarts. Only objects later in the order see it. */
+  marked: ObjectCase | undefined;
+  plan: ObjectPlan | undefined;
+}
+
+export function byRank(a: Entry, b: Entry): number {
+  return a.rank - b.rank;
+}
+
+/** The objects of the active revision. */
+export class Entries {
+  readonly #byKey = new Map<string, Entry>();
+  #listed: readonly Entry[] = [];
+  #ordered: readonly Entry[] = [];
+
+  /** In the order of the manifests. */
+  get listed(): readonly Entry[] {
+    return this.#listed;
+  }
+
+  /** Targets before their dependents. The array is replaced when the order changes. */
+  get ordered(): readonly Entry[] {
+    return this.#ordered;
+  }
+
+  get(key: string): Entry | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** Answers a key of `Look.earlier` from a revision that was active before, which saves a checkout of it. */
+  recall(key: string): Manifest | undefined {
+    const entry = this.#byKey.get(subjectOf(key) ?? "");
+    if (entry?.applied === undefined) return undefined;
+    return manifestAtKey(entry.key, entry.applied.revision) === key
+      ? entry.applied.manifest
+      : undefined;
+  }
+
+  /** Moves to the snapshot's revision. `changed` holds the keys to plan again, including those of `removed`. */
+  activate(
+    look: Look,
+    before: Desired | undefined,
+  ): { readonly changed: readonly ObjectKey[]; readonly removed: readonly Entry[] } {
+    const { manifests, graph } = look.desired;
+    const changed = before === undefined ? [] : this.#leave(before, look);
+    let hasNewTier = false;
+    const listed = manifests.map((manifest, index) => {
+      const same = this.#listed[index];
+      const entry = same?.manifest === manifest ? same : this.#open(manifest);
+      const tier = graph.tiers.get(entry.key) ?? 0;
+      if (tier !== entry.tier || !dequal(entry.manifest, manifest)) changed.push(entry.key);
+      hasNewTier ||= tier !== entry.tier;
+      entry.tier = tier;
+      entry.manifest = manifest;
+      return entry;
+    });
+    const removed = hasNewTier || !haveSameItems(listed, this.#listed) ? this.#reorder(listed) : [];
+    return { changed: [...changed, ...removed.map(({ key }) => key)], removed };
+  }
+
+  #open(manifest: Manifest): Entry {
+    const key = objectKey(manifest.id);
+    const entry = this.#byKey.get(key) ?? {
+      key,
+      manifest,
+      tier: -1,
+      rank: -1,
+      applied: undefined,
+      described: undefined,
+      base: undefined,
+      marked: undefined,
+      plan: undefined,
+    };
+    this.#byKey.set(key, entry);
+    return entry;
+  }
+
+  #reorder(listed: readonly Entry[]): readonly Entry[] {
+    for (const entry of this.#listed) entry.rank = -1;
+    this.#ordered = listed.toSorted((a, b) => a.tier - b.tier || compareText(a.key, b.key));
+    for (const [rank, entry] of this.#ordered.entries()) entry.rank = rank;
+    const removed = this.#listed.filter(({ rank }) => rank < 0);
+    for (const { key } of removed) this.#byKey.delete(key);
+    this.#listed = listed;
+    return removed;
+  }
+
+  /** @returns The objects that the new revision affects even if their manifests are the same. */
+  #leave(before: Desired, look: Look): ObjectKey[] {
+    const { revision } = before;
+    const changed = findGraphChanges(before.graph, look.desired.graph);
+    for (const entry of this.#listed) {
+      const { key, manifest, described } = entry;
+      const applied =
+        described?.lastApplied.kind === "known" ? described.lastApplied.intent.revision : undefined;
+      if (applied === revision && manifest.digest === undefined) {
+        entry.applied = { revision, manifest };
+        if (!dequal(look.earlier.get(manifestAtKey(key, revision)) ?? manifest, manifest))
+          changed.add(key);
+      }
+      const isReturn = applied === look.desired.revision && applied !== revision;
+      if (applied === undefined || isReturn || described?.isPending === true) changed.add(key);
+    }
+    return this.#listed.filter(({ key }) => changed.has(key)).map(({ key }) => key);
+  }
+}
+
+/** Compares every map and set of the graph by object key, so that new ones are covered too. */
+function findGraphChanges(before: Graph, after: Graph): Set<unknown> {
+  const old = new Map<string, unknown>(Object.entries(before));
+  const current = new Map<string, unknown>(Object.entries(after));
+  const fields = Object.keys({ ...before, ...after }).filter((field) => field !== "tiers");
+  return new Set(
+    fields.flatMap((field) => findDifferentKeys(asMap(old.get(field)), asMap(current.get(field)))),
+  );
+}
+
+function asMap(value: unknown): ReadonlyMap<unknown, unknown> {
+  if (value instanceof Set) return new Map(value.entries());
+  return value instanceof Map ? value : new Map();
+}
+
+export function findDifferentKeys<Key>(
+  a: ReadonlyMap<Key, unknown>,
+  b: ReadonlyMap<Key, unknown>,
+): readonly Key[] {
+  if (a === b) return [];
+  return [
+    ...[...a.keys()].filter((key) => !dequal(a.get(key), b.get(key))),
+    ...[...b.keys()].filter((key) => !a.has(key)),
+  ];
+}

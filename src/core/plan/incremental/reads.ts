@@ -1,0 +1,132 @@
+import { haveSameItems } from "../../base/memoize.ts";
+
+/** Something that a computation can read: an object key, which stands for all data about that object, a field name or a shared value. */
+export type Input = string | object;
+
+/** Stands for data whose changes are not reported. Its readers run again for every plan. */
+export const UNTRACKED: Input = "untracked";
+
+/** Records the inputs that the running computation reads. */
+export class ReadLog {
+  #inputs: Input[] | undefined;
+  #ownKey: string | undefined;
+
+  get isRecording(): boolean {
+    return this.#inputs !== undefined;
+  }
+
+  note(input: Input): void {
+    if (input !== this.#ownKey) this.#inputs?.push(input);
+  }
+
+  /** Reads of `ownKey` are left out: a computation always depends on its own object. Without a key, nothing is recorded. */
+  record<Value>(
+    ownKey: string | undefined,
+    compute: () => Value,
+  ): { readonly value: Value; readonly inputs: readonly Input[] } {
+    const outerInputs = this.#inputs;
+    const outerKey = this.#ownKey;
+    const inputs: Input[] = [];
+    this.#inputs = ownKey === undefined ? undefined : inputs;
+    this.#ownKey = ownKey;
+    const value = compute();
+    this.#inputs = outerInputs;
+    this.#ownKey = outerKey;
+    return { value, inputs };
+  }
+}
+
+const NOBODY: ReadonlySet<never> = new Set();
+
+/** Which readers depend on each input. */
+export class Readers<Reader> {
+  readonly #byInput = new Map<Input, Set<Reader>>();
+  readonly #inputs = new Map<Reader, readonly Input[]>();
+
+  of(input: Input): ReadonlySet<Reader> {
+    return this.#byInput.get(input) ?? NOBODY;
+  }
+
+  set(reader: Reader, read: readonly Input[]): void {
+    const before = this.#inputs.get(reader) ?? [];
+    const inputs = read.length === 0 ? read : [...new Set(read)];
+    if (haveSameItems(before, inputs)) return;
+    for (const input of before) {
+      const readers = this.#byInput.get(input);
+      readers?.delete(reader);
+      if (readers?.size === 0) this.#byInput.delete(input);
+    }
+    for (const input of inputs) {
+      this.#byInput.set(input, (this.#byInput.get(input) ?? new Set<Reader>()).add(reader));
+    }
+    if (inputs.length === 0) this.#inputs.delete(reader);
+    else this.#inputs.set(reader, inputs);
+  }
+}
+
+/** A map that logs each lookup. Iteration works too, but makes the reader run again for every plan. */
+export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, Value> {
+  readonly #log: ReadLog;
+  readonly #find: (key: Key) => Value | undefined;
+  readonly #listKeys: () => Iterable<Key>;
+
+  constructor(log: ReadLog, find: (key: Key) => Value | undefined, listKeys: () => Iterable<Key>) {
+    this.#log = log;
+    this.#find = find;
+    this.#listKeys = listKeys;
+  }
+
+  get(key: Key): Value | undefined {
+    this.#log.note(subjectOf(key) ?? UNTRACKED);
+    return this.#find(key);
+  }
+
+  has(key: Key): boolean {
+    return this.get(key) !== undefined;
+  }
+
+  get size(): number {
+    return this.#copy().size;
+  }
+
+  keys(): MapIterator<Key> {
+    return this.#copy().keys();
+  }
+
+  values(): MapIterator<Value> {
+    return this.#copy().values();
+  }
+
+  entries(): MapIterator<[Key, Value]> {
+    return this.#copy().entries();
+  }
+
+  [Symbol.iterator](): MapIterator<[Key, Value]> {
+    return this.entries();
+  }
+
+  forEach(visit: (value: Value, key: Key, map: ReadonlyMap<Key, Value>) => void): void {
+    for (const [key, value] of this) visit(value, key, this);
+  }
+
+  #copy(): Map<Key, Value> {
+    this.#log.note(UNTRACKED);
+    const all = new Map<Key, Value>();
+    for (const key of this.#listKeys()) {
+      const value = this.#find(key);
+      if (value !== undefined) all.set(key, value);
+    }
+    return all;
+  }
+}
+
+/** The object that a key is about. The key of an answer has several lines, one of which is the object key. */
+export function subjectOf(key: string): string | undefined {
+  return key.includes("\n") ? key.split("\n").find((line) => line.includes("/")) : key;
+}
+
+/** Adds an item to a set or removes it. */
+export function include<Item>(set: Set<Item>, item: Item, isMember: boolean): void {
+  if (isMember) set.add(item);
+  else set.delete(item);
+}

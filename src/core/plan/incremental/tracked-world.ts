@@ -1,0 +1,216 @@
+import { dequal } from "dequal";
+import { groupBy } from "../../base/group-by.ts";
+import { haveSameItems } from "../../base/memoize.ts";
+import type { Edge } from "../../graph/model/edge.ts";
+import type { ObjectKey } from "../../object/object-id.ts";
+import { objectKey } from "../../object/object-id.ts";
+import type { PlanClassifier, Selector, World } from "../context/world.ts";
+import type { Look } from "../model/look.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import type { Entries, Entry } from "./entries.ts";
+import { byRank, findDifferentKeys } from "./entries.ts";
+import { PlanGroups, Selection } from "./indexes.ts";
+import type { Input, ReadLog } from "./reads.ts";
+import { TrackedMap, UNTRACKED } from "./reads.ts";
+import type { TrackedLook } from "./tracked-look.ts";
+
+/** What a computation asked for, and the external targets that it looked at. */
+export type Requests = Pick<World, "questions" | "outside">;
+
+interface Result<Value> {
+  readonly value: Value;
+  readonly inputs: readonly Input[];
+  readonly requests: Requests | undefined;
+}
+
+/** The position from which no object is planned yet. */
+export const BEFORE_ALL = -1;
+
+/** A selection that falls this far behind, beyond the size of the stack, is no longer in use and is dropped. */
+const STALE_KEYS_MAX = 1_000;
+
+/**
+ * The plan context over the planner's retained state. It hides the plans at and after the current position, so an object sees
+ * exactly what it would see in a full plan.
+ */
+export class TrackedWorld implements World {
+  readonly look: Look;
+  readonly cases: World["cases"];
+  readonly decided: World["decided"];
+  readonly edgesFrom: World["edgesFrom"];
+  readonly #log: ReadLog;
+  readonly #entries: Entries;
+  readonly #snapshot: TrackedLook;
+  #position = BEFORE_ALL;
+  #requests: Requests | undefined;
+  #gated: readonly Edge[] = [];
+  #edgesFrom: World["edgesFrom"] = new Map();
+  readonly #selections = new Map<Selector<unknown>, Selection<unknown>>();
+  readonly #groups = new Map<PlanClassifier, PlanGroups>();
+  readonly #reused = new Map<
+    object,
+    { readonly inputs: readonly unknown[]; readonly value: unknown }
+  >();
+  #shared = new Map<(world: World) => unknown, Result<unknown>>();
+
+  constructor(snapshot: TrackedLook, entries: Entries, log: ReadLog) {
+    this.look = snapshot.view;
+    this.#snapshot = snapshot;
+    this.#entries = entries;
+    this.#log = log;
+    this.cases = new TrackedMap(
+      log,
+      (key) => {
+        const entry = entries.get(key);
+        return entry !== undefined && entry.rank <= this.#position ? entry.marked : entry?.base;
+      },
+      () => entries.listed.map(({ key }) => key),
+    );
+    this.decided = new TrackedMap(
+      log,
+      (key) => {
+        const entry = entries.get(key);
+        return entry !== undefined && entry.rank < this.#position ? entry.plan : undefined;
+      },
+      () => entries.ordered.map(({ key }) => key),
+    );
+    this.edgesFrom = new TrackedMap(
+      log,
+      (key) => this.#edgesFrom.get(key),
+      () => this.#edgesFrom.keys(),
+    );
+  }
+
+  get questions(): World["questions"] {
+    return this.#openRequests().questions;
+  }
+
+  get outside(): World["outside"] {
+    return this.#openRequests().outside;
+  }
+
+  get gated(): readonly Edge[] {
+    this.#log.note(ALL_EDGES);
+    return this.#gated;
+  }
+
+  select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value> {
+    this.#log.note(UNTRACKED);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made its values
+    const selection = (this.#selections.get(selector) ??
+      new Selection(this.#allKeys())) as Selection<Value>;
+    this.#selections.set(selector, selection);
+    return this.run(BEFORE_ALL, undefined, () =>
+      selection.read(this.#log, (key) => selector(key, this)),
+    ).value;
+  }
+
+  findPlans(classify: PlanClassifier, below = Infinity): readonly ObjectPlan[] {
+    this.#log.note(UNTRACKED);
+    const groups =
+      this.#groups.get(classify) ??
+      new PlanGroups(classify, this.look.desired, this.#entries.ordered);
+    this.#groups.set(classify, groups);
+    const visible = groups.find(below).filter(({ rank }) => rank < this.#position);
+    return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
+  }
+
+  shared<Value>(compute: (world: World) => Value): Value {
+    this.#log.note(compute);
+    const { value, requests } = this.#share(compute);
+    if (requests !== undefined) this.request(requests);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
+    return value as Value;
+  }
+
+  reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value {
+    const known = this.#reused.get(owner);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
+    if (known !== undefined && haveSameItems(known.inputs, inputs)) return known.value as Value;
+    const value = compute();
+    this.#reused.set(owner, { inputs, value });
+    return value;
+  }
+
+  /** Runs a computation about `key` at a position in the planning order. One without a key runs for every plan. */
+  run<Value>(position: number, key: string | undefined, compute: () => Value): Result<Value> {
+    const outerPosition = this.#position;
+    const outerRequests = this.#requests;
+    this.#position = position;
+    this.#requests = undefined;
+    const { value, inputs } = this.#log.record(key, compute);
+    const result = { value, inputs, requests: this.#requests };
+    this.#position = outerPosition;
+    this.#requests = outerRequests;
+    return result;
+  }
+
+  /** Adds earlier requests to those of the running computation. */
+  request({ questions, outside }: Requests): void {
+    for (const [key, question] of questions) this.questions.set(key, question);
+    for (const [key, target] of outside) this.outside.set(key, target);
+  }
+
+  /** @returns The dependents whose edges changed. */
+  setEdges(gated: readonly Edge[]): readonly ObjectKey[] {
+    const isSame = dequal(gated, this.#gated);
+    this.#gated = gated;
+    if (isSame) return [];
+    const before = this.#edgesFrom;
+    this.#edgesFrom = groupBy(gated, (edge) => objectKey(edge.dependent));
+    return findDifferentKeys(before, this.#edgesFrom);
+  }
+
+  /** Computes the shared values that are in use again, and returns those that changed. */
+  refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
+    const before = this.#shared;
+    this.#shared = new Map();
+    return [...before].flatMap(([compute, known]) => {
+      if (!isUsed(compute)) return [];
+      const { value, requests } = this.#share(compute);
+      return dequal(known.value, value) && dequal(known.requests, requests) ? [] : [compute];
+    });
+  }
+
+  noteObjectChange(key: ObjectKey): void {
+    const staleMax = this.#entries.listed.length + this.#snapshot.raw.members.size + STALE_KEYS_MAX;
+    for (const [selector, selection] of this.#selections) {
+      selection.invalidate(key);
+      if (selection.staleCount > staleMax) this.#selections.delete(selector);
+    }
+  }
+
+  notePlanChange(entry: Entry, before: ObjectPlan | undefined): void {
+    for (const groups of this.#groups.values()) groups.move(entry, before);
+  }
+
+  noteNewRevision(): void {
+    this.#groups.clear();
+    this.#reused.clear();
+  }
+
+  #share(compute: (world: World) => unknown): Result<unknown> {
+    const result =
+      this.#shared.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
+    this.#shared.set(compute, result);
+    return result;
+  }
+
+  #openRequests(): Requests {
+    this.#requests ??= { questions: new Map(), outside: new Map() };
+    return this.#requests;
+  }
+
+  #allKeys(): Set<ObjectKey> {
+    const { sightings, members, memory } = this.#snapshot.raw;
+    return new Set([
+      ...this.#entries.listed.map(({ key }) => key),
+      ...sightings.keys(),
+      ...members,
+      ...memory.keys(),
+    ]);
+  }
+}
+
+/** The input behind `World.gated`. */
+export const ALL_EDGES: Input = "edges";

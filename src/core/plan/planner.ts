@@ -1,0 +1,147 @@
+import { memoize } from "../base/memoize.ts";
+import type { Lint } from "../manifest/manifest.ts";
+import type { ObjectKey } from "../object/object-id.ts";
+import { objectKey } from "../object/object-id.ts";
+import { describeUnlisted } from "../released/lints.ts";
+import {
+  describeLeftOut,
+  describeOtherAgents,
+  describeUnseenSources,
+} from "../restart/source-report.ts";
+import { findAskAgain } from "./context/unseen-kind.ts";
+import type { World } from "./context/world.ts";
+import { ask } from "./context/world.ts";
+import type { Deadlocks } from "./gates/deadlocks.ts";
+import { findDeadlocks } from "./gates/deadlocks.ts";
+import { planHookDeletes } from "./hooks/cleanup.ts";
+import { PlanState } from "./incremental/state.ts";
+import type { Look } from "./model/look.ts";
+import type { ObjectPlan, OrphanPlan, Plan } from "./model/plan.ts";
+import { isBlocked } from "./model/plan.ts";
+import { decidePrune } from "./prune/orphans.ts";
+import { findIdleRules } from "./result/idle-rules.ts";
+
+/** One rule can produce a lint for every object. */
+const LINTS_MAX = 200;
+
+/**
+ * Plans one stack, pass after pass. It keeps each object's plan with the inputs that it read, and replans only those whose inputs
+ * changed. It is deterministic and does no I/O.
+ */
+export class Planner {
+  #state: PlanState | undefined;
+
+  /**
+   * While the plan has questions, the caller adds their answers to the snapshot and calls again.
+   *
+   * @param look Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
+   * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.
+   */
+  plan(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Plan {
+    let state = this.#state;
+    // An exception must not leave half-updated state behind.
+    this.#state = undefined;
+    if (state === undefined || changed === "all" || state.isOutdatedBy(look))
+      state = new PlanState(look);
+    else state.observe(look, changed);
+    const plan = state.world.run(Infinity, undefined, () => assemblePlan(state, look)).value;
+    this.#state = state;
+    return plan;
+  }
+
+  /** An object's latest plan, without a `Deadlock` condition. */
+  get(key: ObjectKey): ObjectPlan | undefined {
+    return this.#state?.planOf(key);
+  }
+}
+
+function assemblePlan(state: PlanState, look: Look): Plan {
+  const { world } = state;
+  for (const question of state.findCaseQuestions()) ask(world, question);
+  const decided = world.questions.size === 0 ? decideAll(state) : UNDECIDED;
+  const times = [
+    ...[...decided.active, ...decided.orphans].map((each) => each.lookAgainAtMs),
+    ...look.rules.ignore.map(({ untilMs = 0 }) => (untilMs > look.nowMs ? untilMs : undefined)),
+    ...findAskAgain(decided.active, look.nowMs),
+  ].filter((each) => each !== undefined);
+  return {
+    revision: look.desired.revision,
+    questions: [...world.questions.values()],
+    ...decided,
+    hookState: state.hookState,
+    outside: [...world.outside.values()],
+    lints: findLints(world, look),
+    lookAgainAtMs: times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b)),
+  };
+}
+
+type Decided = Pick<Plan, "objects" | "active" | "orphans" | "forgotten">;
+
+const UNDECIDED: Decided = { objects: [], active: [], orphans: [], forgotten: [] };
+
+function decideAll(state: PlanState): Decided {
+  const { world } = state;
+  const { objects, active } = state.decide();
+  const orphans = [...decidePrune(world), ...planHookDeletes(world)];
+  const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
+  const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));
+  const deadlocks = findDeadlocks(world, orphans);
+  if (deadlocks.size === 0) return { objects, active, orphans, forgotten };
+  return {
+    objects: objects.map((each) => withDeadlock(each, deadlocks)),
+    active: active.map((each) => withDeadlock(each, deadlocks)),
+    orphans: orphans.map((each) => orphanWithDeadlock(each, deadlocks)),
+    forgotten,
+  };
+}
+
+function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks): ObjectPlan {
+  const message = isBlocked(plan) ? deadlocks.get(objectKey(plan.ref.id)) : undefined;
+  if (message === undefined) return plan;
+  return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
+}
+
+function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan {
+  const message = deadlocks.get(objectKey(plan.ref.id));
+  return message === undefined ? plan : { ...plan, reason: `${plan.reason}; ${message}` };
+}
+
+function findLints(world: World, look: Look): readonly Lint[] {
+  return [
+    ...describeUnlisted(look.autoscalers.unlisted),
+    ...describeUnseenSources(look.sources),
+    ...firstLints(world.select(selectManifestLints)),
+    ...findIdleRules(world),
+    ...firstLints(world.select(selectReleaseLints)),
+  ].slice(0, LINTS_MAX);
+}
+
+const firstLints = memoize((lints: ReadonlyMap<ObjectKey, readonly Lint[]>) =>
+  [...lints.values()].flat().slice(0, LINTS_MAX),
+);
+
+function selectManifestLints(
+  key: ObjectKey,
+  { cases, look: { rules } }: World,
+): readonly Lint[] | undefined {
+  const manifest = cases.get(key)?.manifest;
+  return (
+    manifest &&
+    unlessEmpty([
+      ...describeOtherAgents([manifest], rules.manager),
+      ...describeLeftOut([manifest], rules.restarts),
+    ])
+  );
+}
+
+function selectReleaseLints(key: ObjectKey, { cases }: World): readonly Lint[] | undefined {
+  return unlessEmpty(cases.get(key)?.lints);
+}
+
+function selectLeftoverMemory(key: ObjectKey, { cases, look }: World): true | undefined {
+  return !cases.has(key) && look.memory.has(key) ? true : undefined;
+}
+
+function unlessEmpty<Item>(items: readonly Item[] | undefined): readonly Item[] | undefined {
+  return items?.length === 0 ? undefined : items;
+}

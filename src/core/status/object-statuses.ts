@@ -1,0 +1,91 @@
+import { dequal } from "dequal";
+import { memoize } from "../base/memoize.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
+import { isSettled } from "../documents/status-predicates.ts";
+import { objectKey } from "../object/object-id.ts";
+import type { ObjectPlan } from "../plan/model/plan.ts";
+
+export interface ObjectSummary {
+  readonly objects: readonly ObjectStatus[];
+  readonly ids: ReadonlySet<string>;
+  readonly areSettled: boolean;
+}
+
+/** The status of each planned object. Values that do not change keep their identity, and so does the array if none does. */
+export class ObjectStatuses {
+  #plans: readonly ObjectPlan[] = [];
+  #objects: readonly ObjectStatus[] = [];
+  #ids: ReadonlySet<string> = new Set();
+  /** Positions whose status also depends on the pass: on its results, or on whether it is a preview. */
+  #writing: readonly number[] = [];
+  #unsettledCount = 0;
+
+  update(
+    plans: readonly ObjectPlan[],
+    previous: readonly ObjectStatus[],
+    summarize: (plan: ObjectPlan, before: ObjectStatus | undefined) => ObjectStatus,
+  ): ObjectSummary {
+    const changed = new Map<number, ObjectStatus>();
+    const writing: number[] = [];
+    for (const index of this.#findOutdated(plans, previous)) {
+      const plan = plans[index];
+      if (plan === undefined) continue;
+      const id = objectKey(plan.ref.id);
+      const made = summarize(plan, findStatus(previous, index, id));
+      const known = findStatus(this.#objects, index, id);
+      const status = known !== undefined && dequal(known, made) ? known : made;
+      if (status !== this.#objects[index]) changed.set(index, status);
+      if ((plan.step ?? plan.answer ?? plan.restartsPods) !== undefined) writing.push(index);
+    }
+    this.#plans = plans;
+    this.#writing = writing;
+    if (changed.size > 0 || plans.length !== this.#objects.length)
+      this.#replace(changed, plans.length);
+    return { objects: this.#objects, ids: this.#ids, areSettled: this.#unsettledCount === 0 };
+  }
+
+  #findOutdated(
+    plans: readonly ObjectPlan[],
+    previous: readonly ObjectStatus[],
+  ): ReadonlySet<number> {
+    const outdated = new Set(this.#writing);
+    if (plans === this.#plans && previous === this.#objects) return outdated;
+    for (let index = 0; index < plans.length; index += 1) {
+      if (plans[index] !== this.#plans[index] || previous[index] !== this.#objects[index])
+        outdated.add(index);
+    }
+    return outdated;
+  }
+
+  #replace(changed: ReadonlyMap<number, ObjectStatus>, length: number): void {
+    const objects = this.#objects.slice(0, length);
+    let hasSameIds = length === this.#objects.length;
+    for (const dropped of this.#objects.slice(length))
+      this.#unsettledCount -= countUnsettled(dropped);
+    for (const [index, status] of changed) {
+      hasSameIds &&= objects[index]?.id === status.id;
+      this.#unsettledCount += countUnsettled(status) - countUnsettled(objects[index]);
+      objects[index] = status;
+    }
+    this.#objects = objects;
+    if (!hasSameIds) this.#ids = new Set(objects.map(({ id }) => id));
+  }
+}
+
+function countUnsettled(status: ObjectStatus | undefined): number {
+  return status === undefined || isSettled(status) ? 0 : 1;
+}
+
+function findStatus(
+  objects: readonly ObjectStatus[],
+  index: number,
+  id: string,
+): ObjectStatus | undefined {
+  return objects[index]?.id === id ? objects[index] : indexStatuses(objects).get(id);
+}
+
+export const indexStatuses: (
+  objects: readonly ObjectStatus[],
+) => ReadonlyMap<string, ObjectStatus> = memoize(
+  (objects) => new Map(objects.map((each) => [each.id, each])),
+);

@@ -1,0 +1,31 @@
+import type { ObjectKey } from "../../../src/core/object/object-id.ts";
+import { findDifferentKeys } from "../../../src/core/plan/incremental/entries.ts";
+import { subjectOf } from "../../../src/core/plan/incremental/reads.ts";
+import type { Look } from "../../../src/core/plan/model/look.ts";
+import { keyFrom } from "./look-builder.ts";
+
+/** The `changed` argument that the planner needs to get from one snapshot to another. */
+export function findChangedKeys(before: Look, after: Look): ReadonlySet<ObjectKey> {
+  const known = keyedParts(before);
+  const keys = keyedParts(after).flatMap((part, index) =>
+    findDifferentKeys(known[index] ?? new Map<string, unknown>(), part),
+  );
+  return new Set(keys.map((key) => keyFrom(subjectOf(key) ?? key)));
+}
+
+function keyedParts(look: Look): readonly ReadonlyMap<string, unknown>[] {
+  const { sightings, readings, members, gone, edits, freshlySeen, heard, dependents } = look;
+  const { memory, dryRuns, probes, versions, earlier, sources } = look;
+  const observed = [sightings, readings, members, gone, edits, sources?.followed, memory];
+  const answers = [
+    freshlySeen,
+    heard,
+    dependents,
+    dryRuns,
+    probes,
+    versions,
+    earlier,
+    sources?.read,
+  ];
+  return [...observed, ...answers].map((part) => new Map<string, unknown>(part?.entries()));
+}
