@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.ts";
+import { Informer } from "../../src/adapters/kubernetes/watch/informer.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { idOf } from "../../src/core/object/live-object.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
@@ -44,7 +44,7 @@ test.each([
   { title: "other kinds: none", kind: CONFIG_MAP, gone: 0 },
 ])("B18: how deleted objects were, $title", async ({ kind, gone }) => {
   const { client } = await serve(kind, 101);
-  const following = new FollowedSelection({
+  const following = new Informer({
     client,
     selection: { ...kind, namespace: "shop", labelSelector: "", name: "" },
     findKind: async () => ({

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { FollowedSelection } from "../../src/adapters/kubernetes/watch/informer.ts";
+import { Informer } from "../../src/adapters/kubernetes/watch/informer.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import type { LogPort } from "../../src/ports/log-port.ts";
 import { CONFIG_MAPS, namesIn } from "../support/cluster/config-maps.ts";
@@ -28,7 +28,7 @@ const TIMES = {
   notServedMsMax: 20,
 };
 
-describe("FollowedSelection", () => {
+describe("Informer", () => {
   test("a server that closes each watch at once is not asked in a tight loop", async () => {
     const api = await startScriptedApi(
       serve({ list: () => [configMap("a", "1")], watch: (response) => response.end() }),
@@ -145,6 +145,32 @@ describe("FollowedSelection", () => {
     expect(following.state().kind).toBe("synced");
   });
 
+  test.each(["stays open", "is cut again and again"])(
+    "a silent watch that %s leads to a new list",
+    async (how) => {
+      const api = await startScriptedApi(
+        serve({
+          list: () => [configMap(listsOf(api) === 1 ? "old" : "rebuilt", "1")],
+          watch: (response) => {
+            response.flushHeaders();
+            if (how !== "stays open") setTimeout(() => response.destroy(), 200);
+          },
+        }),
+      );
+      const following = follow(api);
+      await eventually("the new list", () => namesIn(following).join() === "rebuilt");
+      expect(listsOf(api)).toBe(2);
+    },
+  );
+
+  test("a page that is not a list does not count as an empty one", async () => {
+    const following = follow(
+      await startScriptedApi((_, response) => response.end("<html>Log in</html>")),
+    );
+    await eventually("unreadable", () => following.state().kind === "unreadable");
+    expect(following.state().reason).toContain("not a Kubernetes list");
+  });
+
   test("a server error keeps the last known objects and says why; then all is well again", async () => {
     let isBroken = false;
     const sound = serve({
@@ -230,8 +256,8 @@ function follow(
     readonly log?: LogPort;
     readonly onChange?: () => void;
   } = {},
-): FollowedSelection {
-  const following = new FollowedSelection({
+): Informer {
+  const following = new Informer({
     client: api.client,
     selection: { ...CONFIG_MAPS, namespace: "shop" },
     findKind: async () => KIND,

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { rootCertificates } from "node:tls";
-import { type Dispatcher, EnvHttpProxyAgent } from "undici";
+import { Agent, type Dispatcher } from "undici";
+import { openPool } from "./proxy.ts";
 
 /** Proxies are values of `HTTPS_PROXY` and `NO_PROXY`, read by main. */
 interface HttpsAccess {
@@ -23,14 +24,16 @@ export function createHttpsAgent({
 }: HttpsAccess): Dispatcher {
   const trust =
     ca === undefined ? {} : { ca: [...rootCertificates, ...extraCertificates(extraCaFile), ca] };
-  return new EnvHttpProxyAgent({
-    // An empty text keeps the agent from looking into the environment itself.
-    httpProxy: "",
-    httpsProxy,
-    noProxy,
-    connections: 2,
-    connect: { timeout: connectTimeoutMs, ...trust },
-    requestTls: { timeout: connectTimeoutMs, ...trust },
+  const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...trust } };
+  return new Agent({
+    factory(origin) {
+      const url = new URL(origin);
+      return openPool(
+        url,
+        url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {},
+        options,
+      );
+    },
   });
 }
 

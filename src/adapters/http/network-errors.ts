@@ -1,4 +1,5 @@
 import { SourceError } from "../../core/base/errors.ts";
+import { InvalidProxyError, parseProxy } from "./proxy.ts";
 
 const UNREACHABLE = new Set([
   "ECONNREFUSED",
@@ -62,9 +63,11 @@ export function translateNetworkError(
 
 /** Names the proxy by host only, since its URL may hold credentials. */
 function findProxyFault(error: unknown, httpsProxy: string): string | undefined {
-  if (!(error instanceof Error) || !URL.canParse(httpsProxy)) return undefined;
+  if (error instanceof InvalidProxyError) return `HTTPS_PROXY: ${error.message}`;
+  const proxy = parseProxy(httpsProxy);
+  if (!(error instanceof Error) || proxy === undefined) return undefined;
   if (error instanceof AggregateError) return findProxyFault(error.errors[0], httpsProxy);
-  const { host, hostname, port } = new URL(httpsProxy);
+  const { host, hostname, port } = proxy;
   // undici reports the status of a failed CONNECT only in this message.
   const status = /^Proxy response \((\d+)\)/.exec(error.message)?.[1];
   if (status === "407") {

@@ -34,7 +34,8 @@ import {
   wantedOf,
   wantedOfSelection,
 } from "./resources/paths.ts";
-import { FollowedSelection } from "./watch/informer.ts";
+import { shareEqualParts } from "./watch/cached-object.ts";
+import { InformerPool } from "./watch/informer-pool.ts";
 
 interface KubernetesClusterOptions {
   readonly client: HttpClient;
@@ -51,14 +52,37 @@ export class KubernetesCluster implements ClusterPort {
   readonly #discovery: Discovery;
   readonly #observedGeneration: ObservedGeneration;
   readonly #events: EventRecorder;
-  readonly #followings = new Set<FollowedSelection>();
+  readonly #informers: InformerPool;
+  /** The informers of all identities on this connection. */
+  readonly #pools: Set<InformerPool>;
+  readonly #impersonated = new Map<string, KubernetesCluster>();
+  /** By kind. Callers keep the results of applies, which share memory like cached objects. */
+  readonly #lastApplied = new Map<string, JsonObject>();
 
-  constructor(options: KubernetesClusterOptions) {
+  constructor(options: KubernetesClusterOptions, agent?: KubernetesCluster) {
+    const { client, manager, log } = options;
     this.#options = options;
-    this.#client = options.client;
-    this.#discovery = new Discovery(options.client);
-    this.#observedGeneration = new ObservedGeneration(options.client);
-    this.#events = new EventRecorder(options.client, options.manager);
+    this.#client = client;
+    this.#discovery = agent === undefined ? new Discovery(client) : agent.#discovery;
+    this.#observedGeneration =
+      agent === undefined ? new ObservedGeneration(client) : agent.#observedGeneration;
+    this.#events = new EventRecorder(client, manager);
+    this.#informers = new InformerPool({
+      client,
+      log,
+      findKind: async (selection) => this.#discovery.find(wantedOfSelection(selection)),
+    });
+    this.#pools = agent === undefined ? new Set() : agent.#pools;
+    this.#pools.add(this.#informers);
+  }
+
+  /** The same cluster as another user. Connections and discovery are shared; watches and cached objects are not. */
+  impersonating(user: string): KubernetesCluster {
+    const cluster =
+      this.#impersonated.get(user) ??
+      new KubernetesCluster({ ...this.#options, client: this.#client.impersonating(user) }, this);
+    this.#impersonated.set(user, cluster);
+    return cluster;
   }
 
   async findKind(kind: {
@@ -143,7 +167,9 @@ export class KubernetesCluster implements ClusterPort {
       contentType: "application/apply-patch+yaml",
     });
     if (!isDryRun && servesKinds(ref.id)) this.#kindsChanged();
-    return { object: answer.body, isCreated: answer.status === 201 };
+    const object = shareEqualParts(answer.body, this.#lastApplied.get(ref.id.kind));
+    this.#lastApplied.set(ref.id.kind, object);
+    return { object, isCreated: answer.status === 201 };
   }
 
   async create({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
@@ -190,26 +216,10 @@ export class KubernetesCluster implements ClusterPort {
   follow(selection: Selection, onChange: WatchHandler): Following {
     const { apiVersion, kind } = selection;
     const isAboutKinds = servesKinds({ group: groupOf(apiVersion), kind });
-    const followed = new FollowedSelection({
-      client: this.#client,
-      selection,
-      findKind: async () => this.#discovery.find(wantedOfSelection(selection)),
-      onChange: (key) => {
-        if (isAboutKinds) this.#kindsChanged();
-        onChange(key);
-      },
-      log: this.#options.log,
+    return this.#informers.follow(selection, (key) => {
+      if (isAboutKinds) this.#kindsChanged();
+      onChange(key);
     });
-    this.#followings.add(followed);
-    return {
-      selection,
-      state: () => followed.state(),
-      relist: () => followed.relist(),
-      stop: () => {
-        this.#followings.delete(followed);
-        followed.stop();
-      },
-    };
   }
 
   async recordEvent(event: ClusterEvent): Promise<void> {
@@ -221,7 +231,7 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async close(): Promise<void> {
-    for (const following of this.#followings) following.stop();
+    for (const pool of this.#pools) pool.stop();
     await this.#client.close();
   }
 
@@ -269,7 +279,7 @@ export class KubernetesCluster implements ClusterPort {
   #kindsChanged(): void {
     this.#discovery.invalidate();
     this.#observedGeneration.invalidate();
-    for (const following of this.#followings) following.wake();
+    for (const pool of this.#pools) pool.wake();
   }
 
   #query(more: Readonly<Record<string, string>>): string {

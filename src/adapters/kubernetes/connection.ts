@@ -5,7 +5,11 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import type { ClusterPins } from "./credentials/cluster-pins.ts";
-import { type CredentialSource, loadCredentials } from "./credentials/credentials.ts";
+import {
+  type CredentialSource,
+  type Credentials,
+  loadCredentials,
+} from "./credentials/credentials.ts";
 import { HttpClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
 
@@ -32,24 +36,39 @@ export interface ConnectOptions {
  */
 export function connectKubernetes(options: ConnectOptions): {
   readonly cluster: ClusterPort;
+  /** The cluster as a service account, or as the agent if none is given. */
+  readonly clusterAs: (
+    account: { readonly namespace: string; readonly name: string } | undefined,
+  ) => ClusterPort;
   readonly lease: LeasePort;
+  /** Where the credentials lead. @throws {ClusterError} */
+  readonly findTarget: () => Promise<Pick<Credentials, "server" | "context" | "namespace">>;
   /** URL of the API server. @throws {ClusterError} */
   readonly findServer: () => Promise<string>;
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
   let isNamed = false;
-  const credentials = new CredentialCache(async () => {
-    const loaded = await (options.pins?.load(options.credentials) ??
-      loadCredentials(options.credentials));
+  const credentials = new CredentialCache(async (signal) => {
+    const loaded = await (options.pins?.load(options.credentials, { log, signal }) ??
+      loadCredentials(options.credentials, { log, signal }));
     // A kubeconfig may lead to another cluster than a person thinks.
     if (!isNamed) log.info(`using the API server at ${loaded.server}`);
     isNamed = true;
     return loaded;
   });
   const client = new HttpClient({ credentials, userAgent, concurrency });
+  const cluster = new KubernetesCluster({ client, manager, concurrency, log });
   return {
-    cluster: new KubernetesCluster({ client, manager, concurrency, log }),
-    lease: new KubernetesLease({ client, manager, namespace, holder, clock }),
+    cluster,
+    clusterAs: (account) =>
+      account === undefined
+        ? cluster
+        : cluster.impersonating(`system:serviceaccount:${account.namespace}:${account.name}`),
+    async findTarget() {
+      const target = await credentials.get();
+      return { server: target.server, context: target.context, namespace: target.namespace };
+    },
+    lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
   };
 }

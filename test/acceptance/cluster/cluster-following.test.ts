@@ -47,6 +47,32 @@ describeReal("ClusterPort on a real API server", () => {
       expect(errors).toEqual([]);
     });
 
+    test("shares one watch with those of other stacks, and sees only its own members", async () => {
+      const { cluster, errors } = await connectTestCluster();
+      const namespace = await freshNamespace();
+      const label = "applyset.kubernetes.io/part-of";
+      const heard: string[] = [];
+      const stacks = Array.from({ length: 30 }, (_, index) =>
+        cluster.follow(
+          { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
+          (key) => {
+            if (key !== undefined) heard.push(`${index}: ${namesIn(stacks[index]).join()}`);
+          },
+        ),
+      );
+      await eventually("synced", () => stacks.every((each) => each.state().kind === "synced"));
+      await admin().create(configMap(namespace, "a"));
+      for (const set of ["set-1", "set-2", null]) {
+        await admin().patch(
+          { apiVersion: "v1", kind: "ConfigMap", namespace, name: "a" },
+          { merge: { metadata: { labels: { [label]: set } } } },
+        );
+      }
+      await eventually("it left the second stack", () => heard.includes("2: "));
+      expect(heard.toSorted()).toEqual(["1: ", "1: a", "2: ", "2: a"]);
+      expect([cluster.requestCounts().watches, errors]).toEqual([1, []]);
+    });
+
     test("of one object by name sees only that one", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();

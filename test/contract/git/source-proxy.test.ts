@@ -71,3 +71,16 @@ async function startProxy(): Promise<typeof proxy> {
   const port = typeof address === "object" && address !== null ? address.port : 0;
   return { url: `http://127.0.0.1:${port}`, tunnels, server, sockets };
 }
+
+test("a proxy needs no scheme, and an invalid one is reported without its password", async () => {
+  proxy.tunnels.splice(0);
+  const { folder, url } = await world.makeRepository();
+  await commitFiles(folder, { files: { a: "1" } });
+  await world.openSource(url, { httpsProxy: new URL(proxy.url).host }).findTip();
+  expect(proxy.tunnels).toContain(new URL(url).host);
+  await expect(
+    world.openSource(url, { httpsProxy: "u:secret@127.0.0.1:port" }).findTip(),
+  ).rejects.toMatchObject({
+    message: `${url}: HTTPS_PROXY: invalid proxy URL; expected host:port, or an http, https or socks5 URL`,
+  });
+});

@@ -1,5 +1,6 @@
 import { ClusterError } from "../../../core/base/errors.ts";
 import { type CredentialSource, type Credentials, loadCredentials } from "./credentials.ts";
+import type { PluginOptions } from "./exec-plugin.ts";
 
 /**
  * Keeps a process on the context and API server that a kubeconfig first led to. The file is read again to renew
@@ -9,11 +10,11 @@ export class ClusterPins {
   readonly #pins = new Map<string, Pick<Credentials, "context" | "server">>();
 
   /** @throws {ClusterError} `no-cluster` when the context now names another server. */
-  async load(source: CredentialSource): Promise<Credentials> {
+  async load(source: CredentialSource, options?: PluginOptions): Promise<Credentials> {
     if (source.kind === "in-cluster") return await loadCredentials(source);
     const key = JSON.stringify([source.files, source.context]);
     const context = this.#pins.get(key)?.context ?? source.context;
-    const loaded = await loadCredentials({ ...source, context });
+    const loaded = await loadCredentials({ ...source, context }, options);
     const pin = this.#pins.get(key) ?? { context: loaded.context, server: loaded.server };
     this.#pins.set(key, pin);
     if (loaded.server === pin.server) return loaded;

@@ -1,17 +1,21 @@
-import { readFile } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
-import type { KubeConfig } from "@kubernetes/client-node";
-import { parse } from "yaml";
-import { ClusterError } from "../../../core/base/errors.ts";
-import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
-import { explainUnreadable } from "../../../core/messages/errors.ts";
+import { resolve } from "node:path";
+// The package's entry point loads every generated API class, which takes most of a second.
 import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-} from "../../../core/object/json.ts";
+  type Cluster,
+  newClusters,
+  newUsers,
+  type User,
+} from "@kubernetes/client-node/dist/config_types.js";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { type IssuedCredential, type PluginOptions, runExecPlugin } from "./exec-plugin.ts";
+import {
+  type KubeContext,
+  type KubeconfigEntry,
+  readContext,
+  readCredentialFile,
+  readPodContext,
+} from "./kubeconfig.ts";
 
 /** Where the credentials come from. */
 export type CredentialSource =
@@ -30,6 +34,10 @@ export interface Credentials {
   readonly server: string;
   /** The kubeconfig context that was used. */
   readonly context?: string | undefined;
+  /** The default namespace of the context or pod. */
+  readonly namespace?: string | undefined;
+  /** Set for credentials from an exec plugin, which are kept until they expire or are rejected. */
+  readonly expiresAtMs?: number | undefined;
   readonly tls: TlsMaterial;
   /** Authorization and impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;
@@ -44,227 +52,146 @@ interface TlsMaterial {
   readonly rejectUnauthorized?: boolean;
 }
 
-/** The kubeconfig's own words on what client-node does not know: `tokenFile`, `as`, `as-groups`. */
-interface Extras {
-  readonly tokenFile: string | undefined;
-  readonly impersonation: Readonly<Record<string, string | string[]>>;
-}
-
 /**
- * Reads server, TLS material and headers. Exec plugins, auth providers and certificate files are client-node's work.
+ * Reads the server, TLS material and headers.
  *
  * @throws {ClusterError} `no-cluster` when a file, context or server is missing or wrong, `unauthorized` when a plugin fails.
  * @see https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
  */
-export async function loadCredentials(source: CredentialSource): Promise<Credentials> {
-  // Loaded late: it costs 0.4 s, which commands without a cluster need not pay.
-  const client = await import("@kubernetes/client-node");
-  const config = new client.KubeConfig();
-  if (source.kind === "in-cluster") {
-    config.loadFromCluster();
-    refuseOutsideOfPod(config);
-    return credentialsOf(config, { where: "in-cluster", extras: NO_EXTRAS });
-  }
-  const files = await Promise.all(source.files.map(async (path) => readKubeconfig(path)));
-  for (const { path, text } of files) {
-    const one = new client.KubeConfig();
-    refuseBadConfig(path, () => {
-      if (text.trim() === "") throw new Error("the file is empty");
-      one.loadFromString(text);
-    });
-    one.makePathsAbsolute(dirname(path));
-    refuseBadConfig(path, () => config.mergeConfig(one, config.currentContext !== undefined));
-  }
-  if (source.context !== undefined) config.setCurrentContext(source.context);
-  const where = `kubeconfig ${source.files.join(", ")}`;
-  const user = config.getCurrentUser()?.name;
-  return credentialsOf(config, { where, extras: extrasOf(files, user) });
-}
-
-/** The library takes the address from the variables of a pod, and writes what is not there as a word. */
-function refuseOutsideOfPod(config: KubeConfig): void {
-  const server = config.getCurrentCluster()?.server ?? "undefined";
-  if (!server.includes("undefined")) return;
-  throw new ClusterError(
-    "no-cluster",
-    "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig, or to embedded for a trial",
-  );
-}
-
-/** What leads to another cluster than the one that cannot be had. */
-const OTHER_WAY = "set cluster.kubeconfig and cluster.context, or $KUBECONFIG";
-
-const NO_EXTRAS: Extras = { tokenFile: undefined, impersonation: {} };
-
-interface KubeconfigFile {
-  readonly path: string;
-  readonly text: string;
-}
-
-async function readKubeconfig(path: string): Promise<KubeconfigFile> {
-  return {
-    path: resolve(path),
-    text: await readNamedFile(path, { what: `kubeconfig ${path}`, advice: OTHER_WAY }),
-  };
-}
-
-async function readNamedFile(
-  path: string,
-  about: { readonly what: string; readonly advice: string },
-): Promise<string> {
-  try {
-    return decodeText(await readFile(path)).text;
-  } catch (cause) {
-    if (!(cause instanceof Error && "code" in cause)) throw cause;
-    const why = explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
-    throw new ClusterError("no-cluster", `${about.what}: ${why}; ${about.advice}`, { cause });
-  }
-}
-
-/** The library throws plain errors, type errors among them, for a file that is no kubeconfig. */
-function refuseBadConfig(path: string, load: () => void): void {
-  try {
-    load();
-  } catch (cause) {
-    const why = cause instanceof Error ? firstLine(cause.message) : "unknown error";
-    throw new ClusterError(
-      "no-cluster",
-      `kubeconfig ${path}: ${why}; correct the file, or ${OTHER_WAY}`,
-      { cause },
-    );
-  }
-}
-
-async function credentialsOf(
-  config: KubeConfig,
-  from: { readonly where: string; readonly extras: Extras },
+export async function loadCredentials(
+  source: CredentialSource,
+  options: PluginOptions = {},
 ): Promise<Credentials> {
-  const { where, extras } = from;
-  const cluster = config.getCurrentCluster();
-  const server = cluster?.server ?? "";
-  if (cluster === null) throw new ClusterError("no-cluster", missingContext(config, where));
-  if (!/^https?:\/\/[^/]/.test(server)) {
-    throw new ClusterError(
-      "no-cluster",
-      `${where}: invalid API server URL ("${server}"); correct clusters[].cluster.server in it`,
-    );
-  }
-  const applied = await applyOptions(config, { where, isPlain: server.startsWith("http:") });
-  const tokenFile =
-    extras.tokenFile === undefined ? {} : { authorization: await bearerOf(extras.tokenFile) };
-  return {
-    server: server.replace(/\/+$/, ""),
-    context: config.getCurrentContext(),
-    tls: applied.tls,
-    headers: { ...tokenFile, ...applied.headers, ...extras.impersonation },
-    proxyUrl: cluster.proxyUrl,
+  const context =
+    source.kind === "in-cluster"
+      ? await readPodContext()
+      : await readContext(source.files, source.context);
+  const cluster = parseCluster(context);
+  const { user } = context;
+  const token = await readToken(user);
+  const plain: Credentials = {
+    server: cluster.server.replace(/\/+$/, ""),
+    context: context.name,
+    namespace: context.namespace,
+    tls: {},
+    headers: { ...bearer(token), ...impersonation(user.fields) },
+    proxyUrl: textAt(context.cluster.fields, "proxy-url") || undefined,
   };
-}
-
-function missingContext(config: KubeConfig, where: string): string {
-  const context = config.getCurrentContext();
-  const names = config.getContexts().map((each) => each.name);
-  const known =
-    names.length === 0 ? "it has no contexts" : `available contexts: ${names.join(", ")}`;
-  return context === undefined || context === ""
-    ? `${where}: no current context is set (${known}); set cluster.context`
-    : `${where}: context "${context}" does not exist or has no cluster (${known}); set cluster.context`;
-}
-
-interface AppliedOptions {
-  readonly tls: TlsMaterial;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-async function applyOptions(
-  config: KubeConfig,
-  from: { readonly where: string; readonly isPlain: boolean },
-): Promise<AppliedOptions> {
-  const token = config.getCurrentUser()?.token;
-  // The library refuses plain HTTP, which `kubectl proxy` serves; there is no TLS material to ask it for.
-  if (from.isPlain) {
-    return { tls: {}, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
-  }
-  const options: HttpsOptions = { headers: {} };
-  try {
-    await config.applyToHTTPSOptions(options);
-  } catch (cause) {
-    const why = cause instanceof Error ? firstLine(cause.message) : "unknown error";
-    throw new ClusterError("unauthorized", `${from.where}: cannot obtain credentials: ${why}`, {
-      cause,
-    });
-  }
-  const { headers, auth, ...tls } = options;
-  const basic =
-    auth === undefined ? {} : { authorization: `Basic ${Buffer.from(auth).toString("base64")}` };
-  return { tls: chooseTls(tls), headers: { ...basic, ...trimmedHeaders(headers) } };
-}
-
-/** Without the unset ones: to Node's TLS an explicit `undefined` is a value. */
-function chooseTls({ ca, cert, key, servername, rejectUnauthorized }: TlsMaterial): TlsMaterial {
-  return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(servername === undefined ? {} : { servername }),
-    ...(rejectUnauthorized === undefined ? {} : { rejectUnauthorized }),
+  // `kubectl proxy` serves plain HTTP, and authenticates on our behalf.
+  if (cluster.server.startsWith("http:")) return plain;
+  const ca = await readPem(context.cluster, "certificate-authority");
+  const own = {
+    cert: await readPem(user, "client-certificate"),
+    key: await readPem(user, "client-key"),
   };
-}
-
-/** The part of Node's request options that client-node fills in. */
-interface HttpsOptions {
-  headers: Record<string, string>;
-  ca?: Buffer;
-  cert?: Buffer | string;
-  key?: Buffer | string;
-  servername?: string;
-  rejectUnauthorized?: boolean;
-  auth?: string;
-}
-
-/** A token file may end in a newline, which no header may. */
-function trimmedHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value.trim()]),
-  );
-}
-
-async function bearerOf(tokenFile: string): Promise<string> {
-  const text = await readNamedFile(tokenFile, {
-    what: `token file ${tokenFile}`,
-    advice: "correct users[].user.tokenFile in the kubeconfig",
-  });
-  return `Bearer ${text.trim()}`;
-}
-
-function extrasOf(files: readonly KubeconfigFile[], user: string | undefined): Extras {
-  for (const { path, text } of files) {
-    const entry = listAt(asObject(parse(text)), "users").find(
-      (each) => textAt(each, "name") === user,
-    );
-    const written = objectAt(entry, "user");
-    if (written !== undefined) return extrasOfUser(written, dirname(path));
-  }
-  return NO_EXTRAS;
-}
-
-function extrasOfUser(user: JsonObject, folder: string): Extras {
-  const tokenFile = textAt(user, "tokenFile");
-  const as = textAt(user, "as");
-  const groups = listAt(user, "as-groups").filter((each) => typeof each === "string");
+  const issued = token === undefined ? await runPlugin(context, ca, options) : {};
+  const { cert, key } = own.cert === undefined ? issued : own;
   return {
-    tokenFile: tokenFile === undefined ? undefined : resolve(folder, tokenFile),
-    impersonation: {
-      ...(as === undefined ? {} : { "impersonate-user": as }),
-      ...(groups.length === 0 ? {} : { "impersonate-group": groups }),
+    ...plain,
+    expiresAtMs: issued.expiresAtMs,
+    headers: { ...basic(user.fields), ...bearer(issued.token), ...plain.headers },
+    // Node's TLS treats an explicit `undefined` as a value.
+    tls: {
+      ...(ca === undefined ? {} : { ca }),
+      ...(cert === undefined || key === undefined ? {} : { cert, key }),
+      ...(typeof cluster.tlsServerName === "string" ? { servername: cluster.tlsServerName } : {}),
+      ...(cluster.skipTLSVerify ? { rejectUnauthorized: false } : {}),
     },
   };
 }
 
-function asObject(value: unknown): JsonObject | undefined {
-  return isJsonObject(value) ? value : undefined;
+function parseCluster({ cluster: { fields }, where }: KubeContext): Cluster {
+  const server = textAt(fields, "server") ?? "";
+  const isValid = /^https?:\/\/[^/]/.test(server) && URL.canParse(server);
+  const [cluster] = isValid ? newClusters([{ name: "chosen", cluster: fields }]) : [];
+  if (cluster !== undefined) return cluster;
+  throw new ClusterError(
+    "no-cluster",
+    `${where}: invalid API server URL ("${server}"); correct clusters[].cluster.server in it`,
+  );
 }
 
-function firstLine(text: string): string {
-  return text.split("\n", 1)[0] ?? "";
+async function runPlugin(
+  context: KubeContext,
+  ca: string | undefined,
+  options: PluginOptions,
+): Promise<IssuedCredential> {
+  const { fields } = context.user;
+  try {
+    if (objectAt(fields, "exec") !== undefined) return await runExecPlugin(context, ca, options);
+    if (objectAt(fields, "auth-provider") === undefined) return {};
+    return await runAuthProvider(
+      parseCluster(context),
+      newUsers([{ name: "chosen", user: fields }]),
+    );
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message.trim().split("\n", 1)[0] : "unknown error";
+    throw new ClusterError("unauthorized", `${context.where}: cannot obtain credentials: ${why}`, {
+      cause,
+    });
+  }
+}
+
+/** The older `auth-provider` entries, such as OIDC, are the only case that needs the whole library. */
+async function runAuthProvider(
+  { name, server }: Cluster,
+  [user]: readonly User[],
+): Promise<IssuedCredential> {
+  const { KubeConfig } = await import("@kubernetes/client-node");
+  const config = new KubeConfig();
+  config.loadFromClusterAndUser(
+    { name, server, skipTLSVerify: false },
+    { name, authProvider: user?.authProvider as unknown },
+  );
+  const headers: Record<string, string> = {};
+  await config.applyToHTTPSOptions({ headers });
+  return { token: headers["Authorization"]?.replace(/^Bearer /, "") };
+}
+
+async function readToken({ fields, folder }: KubeconfigEntry): Promise<string | undefined> {
+  const token = textAt(fields, "token") || undefined;
+  const path = textAt(fields, "tokenFile") ?? textAt(fields, "token-file") ?? "";
+  if (token !== undefined || path === "") return token;
+  return readCredentialFile(
+    "token file",
+    resolve(folder, path),
+    "correct users[].user.tokenFile in the kubeconfig",
+  );
+}
+
+async function readPem(
+  { fields, folder }: KubeconfigEntry,
+  field: string,
+): Promise<string | undefined> {
+  const [data = "", path = ""] = [textAt(fields, `${field}-data`), textAt(fields, field)];
+  if (data !== "") return Buffer.from(data, "base64").toString();
+  if (path === "") return undefined;
+  return readCredentialFile(field, resolve(folder, path), "correct the path in the kubeconfig");
+}
+
+/** A token file may end in a newline, which a header must not contain. */
+function bearer(token: string | undefined): Credentials["headers"] {
+  return token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
+}
+
+function basic(user: JsonObject): Credentials["headers"] {
+  const [name = "", password = ""] = [textAt(user, "username"), textAt(user, "password")];
+  return name === ""
+    ? {}
+    : { authorization: `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}` };
+}
+
+function impersonation(user: JsonObject): Credentials["headers"] {
+  const headers: [string, string | string[]][] = [
+    ["impersonate-user", textAt(user, "as") ?? ""],
+    ["impersonate-uid", textAt(user, "as-uid") ?? ""],
+    ["impersonate-group", listAt(user, "as-groups").map(String)],
+  ];
+  for (const key of Object.keys(objectAt(user, "as-user-extra") ?? {})) {
+    headers.push([
+      `impersonate-extra-${encodeURIComponent(key)}`,
+      listAt(user, "as-user-extra", key).map(String),
+    ]);
+  }
+  return Object.fromEntries(headers.filter(([, value]) => value.length > 0));
 }

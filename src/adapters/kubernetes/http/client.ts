@@ -1,10 +1,14 @@
+import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { Agent, type Dispatcher, EnvHttpProxyAgent, ProxyAgent } from "undici";
+import { LRUCache } from "lru-cache";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { isLoopback } from "../../../core/config/values/network.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import type { Json } from "../../../core/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
+import { RequestSlots } from "./request-slots.ts";
+import { type ApiAnswer, type ApiStream, type HttpRequest, Transport } from "./transport.ts";
+
+export type { ApiAnswer };
 
 /** One request to the API server. */
 export interface ApiRequest {
@@ -17,61 +21,95 @@ export interface ApiRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Any answer, refusals too. `body` is a JSON object; other text stands in its `message`. */
-export interface ApiAnswer {
-  readonly status: number;
-  readonly body: JsonObject;
-  readonly retryAfterMs: number | undefined;
-}
-
-/** A watch that the server accepted, or its refusal. */
-type ApiStream =
-  | { readonly kind: "open"; readonly chunks: AsyncIterable<Buffer> }
-  | { readonly kind: "refused"; readonly answer: ApiAnswer };
-
 interface HttpClientOptions {
   readonly credentials: CredentialCache;
   /** `lockstep/<version>`. */
   readonly userAgent: string;
-  /** Requests at the same time, watches apart. */
+  /** Concurrent requests, not counting watches and slow requests. */
   readonly concurrency: number;
 }
 
-const CONNECT_TIMEOUT_MS = 10_000;
-/** The server itself gives up after 60 s; a webhook may take 30 s of them. */
-const REQUEST_TIMEOUT_MS = 65_000;
-const KEEP_ALIVE_MS = 60_000;
-/** One page of a list holds at most 500 objects; this is far above any page seen. */
-const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
-/** A server that asks for patience gets it, but a pass must not sleep: what is longer is the caller's wait. */
-const BUSY_TRIES_MAX = 3;
-const BUSY_WAIT_MS_MAX = 1_000;
+/** What a client shares with the clients derived from it. */
+interface Session {
+  readonly counts: { reads: number; writes: number; watches: number };
+  readonly closed: AbortController;
+  transport?: Transport;
+}
 
-/** Raw JSON over keep-alive connections. Counts what it sends; translates only failures of the connection. */
+interface Derivation {
+  readonly session: Session;
+  readonly slots?: RequestSlots;
+  readonly user?: string;
+  readonly delaysWrites?: boolean;
+}
+
+/** Ten retries, as in client-go. A busy server asks for waits of up to 32 s. */
+const READ_RETRIES = { triesMax: 11, waitMsMax: 60_000, totalMsMax: 60_000 };
+/** A write that waited longer could outlive the Lease or the gate that allowed it, so its caller must plan it again. */
+const WRITE_RETRIES = { triesMax: 3, waitMsMax: 1_000, totalMsMax: 2_000 };
+const DEFAULT_WAIT_MS = 1_000;
+export const RETRY_AFTER_MS_MAX = 600_000;
+
+/** Sends raw JSON to the API server as one identity, with retries. Only connection failures become errors. */
 export class HttpClient {
   readonly #options: HttpClientOptions;
-  readonly #counts = { reads: 0, writes: 0, watches: 0 };
-  #line: Line | undefined;
-  #isClosed = false;
+  readonly #session: Session;
+  readonly #slots: RequestSlots;
+  readonly #user: string | undefined;
+  readonly #delaysWrites: boolean;
+  /** Responses whose Retry-After has not passed. Repeating such a request does not reach the server. */
+  readonly #throttled = new LRUCache<string, ApiAnswer>({
+    maxSize: 10_000,
+    sizeCalculation: () => 1,
+  });
 
-  constructor(options: HttpClientOptions) {
+  constructor(options: HttpClientOptions, derivation?: Derivation) {
     this.#options = options;
+    this.#session = derivation?.session ?? {
+      counts: { reads: 0, writes: 0, watches: 0 },
+      closed: new AbortController(),
+    };
+    this.#slots = derivation?.slots ?? new RequestSlots(options.concurrency);
+    this.#user = derivation?.user;
+    this.#delaysWrites = derivation?.delaysWrites ?? false;
+    setMaxListeners(0, this.#session.closed.signal);
+  }
+
+  /** A client on the same connections that acts as another user. */
+  impersonating(user: string): HttpClient {
+    return new HttpClient(this.#options, { session: this.#session, slots: this.#slots, user });
+  }
+
+  /** Lease requests never queue behind a sync. Their writes are conditional, so they may wait as long as reads. */
+  forLeases(): HttpClient {
+    return new HttpClient(this.#options, { session: this.#session, delaysWrites: true });
   }
 
   /**
-   * Sends a request, again after 429 and 503 with Retry-After (thrice at most), once again with fresh credentials after
-   * 401, and once again when a read hit a connection that the server had just closed.
+   * Retries when the server is busy, once with fresh credentials after a 401, and once when a read hit a connection
+   * that the server had just closed.
    *
-   * @throws {ClusterError} `unreachable`, `too-large` (the answer), `unauthorized` (no credentials could be had).
+   * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no credentials).
    */
   async send(request: ApiRequest): Promise<ApiAnswer> {
-    for (let tries = 1; ; tries += 1) {
-      const answer = await this.#sendAuthorized(request);
-      const isBusy =
-        answer.status === 429 || (answer.status === 503 && answer.retryAfterMs !== undefined);
-      const waitMs = answer.retryAfterMs ?? BUSY_WAIT_MS_MAX;
-      if (!isBusy || tries === BUSY_TRIES_MAX || waitMs > BUSY_WAIT_MS_MAX) return answer;
-      await delay(waitMs, undefined, { ref: false });
+    const limits = isRead(request) || this.#delaysWrites ? READ_RETRIES : WRITE_RETRIES;
+    const key = `${request.method} ${request.path}`;
+    const known = this.#throttled.get(key);
+    if (known !== undefined)
+      return { ...known, retryAfterMs: Math.ceil(this.#throttled.getRemainingTTL(key)) };
+    for (let tries = 1, totalMs = 0; ; tries += 1) {
+      const answer = await this.#slots.run(async () => this.#sendAuthorized(request));
+      if (!isBusy(answer)) return answer;
+      const waitMs = answer.retryAfterMs ?? DEFAULT_WAIT_MS;
+      totalMs += waitMs;
+      if (tries === limits.triesMax || waitMs > limits.waitMsMax || totalMs > limits.totalMsMax) {
+        if (waitMs > 0)
+          this.#throttled.set(key, answer, { ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX) });
+        return answer;
+      }
+      const { signal } = this.#session.closed;
+      await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
+      if (signal.aborted) return answer;
     }
   }
 
@@ -83,33 +121,27 @@ export class HttpClient {
   }): Promise<ApiStream> {
     const { path, idleMs, signal } = request;
     const credentials = await this.#options.credentials.get();
-    const line = this.#lineFor(credentials);
-    this.#counts.watches += 1;
-    try {
-      const response = await line.watches.request({
-        ...this.#target(credentials, { method: "GET", path }),
-        signal,
-        bodyTimeout: idleMs,
-        headersTimeout: REQUEST_TIMEOUT_MS,
-      });
-      if (response.statusCode === 200) {
-        return { kind: "open", chunks: readChunks(response.body, line.server) };
-      }
-      const answer = await readAnswer(response, line.server);
-      if (answer.status === 401) this.#options.credentials.drop(credentials);
-      return { kind: "refused", answer };
-    } catch (error) {
-      throw translateOutage(error, line.server) ?? error;
-    }
+    const transport = this.#transportFor(credentials);
+    this.#session.counts.watches += 1;
+    const stream = await transport.open(
+      this.#encode({ method: "GET", path }, credentials),
+      signal,
+      idleMs,
+    );
+    if (stream.kind === "refused" && stream.answer.status === 401)
+      this.#options.credentials.drop(credentials);
+    return stream;
   }
 
-  counts(): { readonly reads: number; readonly writes: number; readonly watches: number } {
-    return { ...this.#counts };
+  counts(): Readonly<Session["counts"]> {
+    return { ...this.#session.counts };
   }
 
+  /** Closes the derived clients too. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#line?.destroy();
+    this.#session.closed.abort();
+    this.#options.credentials.close();
+    await this.#session.transport?.destroy();
   }
 
   async #sendAuthorized(request: ApiRequest): Promise<ApiAnswer> {
@@ -131,100 +163,45 @@ export class HttpClient {
   }
 
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiAnswer> {
-    const line = this.#lineFor(credentials);
-    // A dry run changes nothing.
-    const isRead = request.method === "GET" || request.path.includes("dryRun=All");
-    if (isRead) this.#counts.reads += 1;
-    else this.#counts.writes += 1;
-    const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-    const { signal } = request;
-    try {
-      const response = await line.requests.request({
-        ...this.#target(credentials, request),
-        signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-      });
-      return await readAnswer(response, line.server);
-    } catch (error) {
-      throw translateOutage(error, line.server) ?? error;
-    }
+    const transport = this.#transportFor(credentials);
+    this.#session.counts[isRead(request) ? "reads" : "writes"] += 1;
+    return transport.send(this.#encode(request, credentials), request.signal);
   }
 
-  #target(credentials: Credentials, request: ApiRequest): Dispatcher.RequestOptions {
-    const { origin, pathname } = new URL(credentials.server);
-    const hasBody = request.body !== undefined;
-    return {
-      origin,
-      path: `${pathname === "/" ? "" : pathname}${request.path}`,
-      method: request.method,
-      headers: {
-        ...credentials.headers,
-        accept: request.accept ?? "application/json",
-        "user-agent": this.#options.userAgent,
-        ...(hasBody ? { "content-type": request.contentType ?? "application/json" } : {}),
-      },
-      body: hasBody ? JSON.stringify(request.body) : null,
+  #encode(
+    { method, path, body, accept, contentType }: ApiRequest,
+    credentials: Credentials,
+  ): HttpRequest {
+    const headers: HttpRequest["headers"] = {
+      accept: accept ?? "application/json",
+      "user-agent": this.#options.userAgent,
     };
+    for (const [name, value] of Object.entries(credentials.headers)) {
+      // The kubeconfig's `as-groups` must not add to the rights of a stack's service account.
+      if (this.#user === undefined || !name.startsWith("impersonate-")) headers[name] = value;
+    }
+    if (this.#user !== undefined) headers["impersonate-user"] = this.#user;
+    if (body !== undefined) headers["content-type"] = contentType ?? "application/json";
+    return { method, path, headers, body: body === undefined ? null : JSON.stringify(body) };
   }
 
-  /** The connections for these credentials; renewed when server, certificates or proxy changed. */
-  #lineFor(credentials: Credentials): Line {
-    if (this.#isClosed) throw new ClusterError("unreachable", "the cluster connection is closed");
-    if (this.#line?.serves(credentials) === true) return this.#line;
-    // Requests under way end in peace; watches are cut, and resume on the new connections.
-    void this.#line?.retire();
-    this.#line = new Line(credentials, this.#options.concurrency);
-    return this.#line;
-  }
-}
-
-/** Two pools to one server, so that watches never take a request's connection. */
-class Line {
-  readonly server: string;
-  readonly requests: Dispatcher;
-  readonly watches: Dispatcher;
-  readonly #key: string;
-  /** The very object that was compared last: the same one needs no comparison. */
-  #seen: Credentials;
-
-  constructor(credentials: Credentials, connections: number) {
-    this.server = credentials.server;
-    this.requests = dispatcherFor(credentials, connections);
-    this.watches = dispatcherFor(credentials, null);
-    this.#key = connectionKey(credentials);
-    this.#seen = credentials;
-  }
-
-  serves(credentials: Credentials): boolean {
-    if (credentials === this.#seen) return true;
-    if (connectionKey(credentials) !== this.#key) return false;
-    this.#seen = credentials;
-    return true;
-  }
-
-  async retire(): Promise<void> {
-    await Promise.all([this.requests.close(), this.watches.destroy()]);
-  }
-
-  async destroy(): Promise<void> {
-    await Promise.all([this.requests.destroy(), this.watches.destroy()]);
+  #transportFor(credentials: Credentials): Transport {
+    const { closed, transport } = this.#session;
+    if (closed.signal.aborted)
+      throw new ClusterError("unreachable", "the cluster connection is closed");
+    if (transport?.serves(credentials) === true) return transport;
+    this.#session.transport = new Transport(credentials);
+    void transport?.retire();
+    return this.#session.transport;
   }
 }
 
-/** All that a connection is made of; tokens are sent per request. */
-function connectionKey({ server, tls, proxyUrl }: Credentials): string {
-  return JSON.stringify([server, tls, proxyUrl]);
+function isRead({ method, path }: ApiRequest): boolean {
+  return method === "GET" || path.includes("dryRun=All");
 }
 
-function dispatcherFor(credentials: Credentials, connections: number | null): Dispatcher {
-  const { tls, proxyUrl, server } = credentials;
-  const connect = { ...tls, timeout: CONNECT_TIMEOUT_MS };
-  const options = { connections, connect, keepAliveTimeout: KEEP_ALIVE_MS };
-  if (proxyUrl !== undefined) {
-    return new ProxyAgent({ ...options, uri: proxyUrl, requestTls: connect });
-  }
-  // Like Go's client: HTTPS_PROXY and NO_PROXY count, but never for this very machine.
-  if (isLoopback(new URL(server).hostname)) return new Agent(options);
-  return new EnvHttpProxyAgent({ ...options, requestTls: connect });
+function isBusy({ status, retryAfterMs }: ApiAnswer): boolean {
+  return status === 429 || (status === 503 && retryAfterMs !== undefined);
 }
 
 function isClosedConnection(error: unknown): boolean {
@@ -235,76 +212,4 @@ function isClosedConnection(error: unknown): boolean {
     "code" in cause &&
     (cause.code === "UND_ERR_SOCKET" || cause.code === "ECONNRESET" || cause.code === "EPIPE")
   );
-}
-
-/** The body of a watch; a connection that breaks under it is an outage like any other. */
-async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncIterable<Buffer> {
-  try {
-    for await (const chunk of body) {
-      if (Buffer.isBuffer(chunk)) yield chunk;
-    }
-  } catch (error) {
-    throw translateOutage(error, server) ?? error;
-  }
-}
-
-async function readAnswer(response: Dispatcher.ResponseData, server: string): Promise<ApiAnswer> {
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of response.body) {
-    if (!Buffer.isBuffer(chunk)) continue;
-    sizeBytes += chunk.length;
-    if (sizeBytes > ANSWER_BYTES_MAX) {
-      throw new ClusterError("too-large", `${server}: the response is larger than 256 MiB`);
-    }
-    chunks.push(chunk);
-  }
-  return {
-    status: response.statusCode,
-    body: parseBody(Buffer.concat(chunks).toString("utf8")),
-    retryAfterMs: parseRetryAfter(response.headers["retry-after"]),
-  };
-}
-
-/** Proxies and the server's own mux answer in plain text. */
-function parseBody(text: string): JsonObject {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-  }
-  return isJsonObject(value) ? value : { message: text.trim() };
-}
-
-/** The API server sends seconds, never a date. */
-function parseRetryAfter(header: string | string[] | undefined): number | undefined {
-  const seconds = typeof header === "string" && /^\d{1,6}$/.test(header) ? Number(header) : -1;
-  return seconds < 0 ? undefined : seconds * 1_000;
-}
-
-/** What Node's network and TLS layers call the ways in which no answer comes. */
-const NETWORK_CODE =
-  /^(?:E(?:CONN(?:REFUSED|RESET|ABORTED)|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|HOSTDOWN|PIPE|PROTO|ADDRNOTAVAIL)|UND_ERR_.*|CERT_.*|ERR_TLS_.*|ERR_SSL_.*|ERR_OSSL_.*|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_.*|HPE_.*)$/;
-
-/** The refusal that a failed connection means; `undefined` for an error that is none. */
-function translateOutage(error: unknown, server: string): ClusterError | undefined {
-  if (error instanceof ClusterError) return error;
-  if (!(error instanceof Error)) return undefined;
-  if (error.name === "TimeoutError") {
-    return new ClusterError("unreachable", `${server}: the request timed out`, {
-      cause: error,
-    });
-  }
-  const code = codeOf(error);
-  if (code === undefined || !NETWORK_CODE.test(code)) return undefined;
-  const why = error.message === "" ? code : `${error.message} (${code})`;
-  return new ClusterError("unreachable", `${server}: the API server cannot be reached: ${why}`, {
-    cause: error,
-  });
-}
-
-function codeOf(error: Error): string | undefined {
-  if ("code" in error && typeof error.code === "string") return error.code;
-  return error.cause instanceof Error ? codeOf(error.cause) : undefined;
 }

@@ -15,8 +15,44 @@ export function keepItem(item: JsonObject, selection: Selection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
   const isOneOfMany = labelSelector === "" && name === "";
   if (isOneOfMany && kind === "Pod" && apiVersion === "v1") return trimPod(item);
+  if (isOneOfMany && kind === "ReplicaSet" && apiVersion === "apps/v1") {
+    return { apiVersion, kind, ...item, metadata: pick(objectAt(item, "metadata"), METADATA) };
+  }
   // Items of a built-in kind's list do not say what they are.
-  return { ...item, apiVersion, kind };
+  return { apiVersion, kind, ...item };
+}
+
+/** Every leaf of managedFields is an empty object. */
+const EMPTY = Object.freeze({});
+
+/**
+ * Replaces each part of a freshly parsed object by the equal part of a similar one, so that memory holds it once.
+ * Objects of one kind mostly agree in their managedFields, labels and defaults. Modifies `fresh`, never `similar`.
+ */
+export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
+  const shared = share(fresh, similar);
+  return isJsonObject(shared) ? shared : fresh;
+}
+
+function share(fresh: unknown, similar: unknown): unknown {
+  // Equal strings may still be two copies.
+  if (fresh === similar) return similar;
+  if (!isContainer(fresh)) return fresh;
+  const keys = Object.keys(fresh);
+  if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY;
+  const other =
+    isContainer(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
+  let isEqual = other !== undefined && Object.keys(other).length === keys.length;
+  for (const key of keys) {
+    const counterpart = other !== undefined && Object.hasOwn(other, key) ? other[key] : undefined;
+    fresh[key] = share(fresh[key], counterpart);
+    isEqual &&= fresh[key] === counterpart;
+  }
+  return isEqual ? other : fresh;
+}
+
+function isContainer(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
 }
 
 const METADATA = [

@@ -1,5 +1,5 @@
 import { noteEdits, type SeenEdit } from "../../../core/drift/seen-edits.ts";
-import type { JsonObject } from "../../../core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { uidOf } from "../../../core/object/live-object.ts";
 import type { ObjectKey } from "../../../core/object/object-id.ts";
 
@@ -20,6 +20,7 @@ export class EditMemory {
       this.forget(key);
       return;
     }
+    if (hasSameContent(before, after)) return;
     const known = this.#seen.get(key) ?? [];
     const next = noteEdits(known, before, after);
     if (next === known) return;
@@ -37,4 +38,16 @@ export class EditMemory {
   forgetAll(): void {
     this.#seen.clear();
   }
+}
+
+/** Cached versions share their equal parts, so a status update is recognized without a deep comparison. */
+function hasSameContent(before: JsonObject, after: JsonObject): boolean {
+  return (
+    ["labels", "annotations"].every(
+      (key) => objectAt(before, "metadata", key) === objectAt(after, "metadata", key),
+    ) &&
+    Object.keys({ ...before, ...after }).every(
+      (key) => key === "status" || key === "metadata" || before[key] === after[key],
+    )
+  );
 }

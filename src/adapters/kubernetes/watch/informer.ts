@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
+import { type JsonObject } from "../../../core/object/json.ts";
+import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type {
   Following,
@@ -11,36 +11,19 @@ import type {
 } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
-import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
-import { JsonLines } from "../http/json-lines.ts";
+import { type HttpClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
 import { listPages } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
-import { keepItem } from "./cached-object.ts";
+import { keepItem, shareEqualParts } from "./cached-object.ts";
 import { EditMemory } from "./edit-memory.ts";
-
-/** Waits of a following; tests hand in shorter ones. */
-interface FollowTimes {
-  /** How long a watch is asked to last, in seconds; up to a tenth less by jitter, so that not all end at once. */
-  readonly watchSeconds: number;
-  /** A connection on which nothing comes for so long is dead: bookmarks come every minute. */
-  readonly idleMs: number;
-  /** A watch that ends sooner counts as a failure, or a server that closes at once would be asked in a tight loop. */
-  readonly shortWatchMs: number;
-  readonly backOffMs: number;
-  readonly backOffMsMax: number;
-  /** A kind may be installed at any moment: it is looked for more often. */
-  readonly notServedMsMax: number;
-}
-
-const FOLLOW_TIMES: FollowTimes = {
-  watchSeconds: 290,
-  idleMs: 75_000,
-  shortWatchMs: 1_000,
-  backOffMs: 200,
-  backOffMsMax: 30_000,
-  notServedMsMax: 5_000,
-};
+import type { SharedWatch } from "./shared-watch.ts";
+import {
+  RECONNECT_MS,
+  WATCH_TIMES,
+  type WatchEvent,
+  WatchStream,
+  type WatchTimes,
+} from "./watch-stream.ts";
 
 /** Deleted Jobs whose last state is kept. */
 const GONE_MAX = 100;
@@ -48,42 +31,44 @@ const GONE_MAX = 100;
 /** The first cut of a connection is resumed in silence; only the next failure makes the cache doubtful. */
 const OUTAGES_UNNOTICED = 1;
 
-interface FollowOptions {
+const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
+
+interface InformerOptions {
   readonly client: HttpClient;
   readonly selection: Selection;
   /** From discovery; `undefined` while the kind is not served. */
   readonly findKind: () => Promise<DiscoveredKind | undefined>;
   readonly onChange: WatchHandler;
   readonly log: LogPort;
-  readonly times?: FollowTimes;
+  readonly times?: WatchTimes;
+  /** A wider watch to use in place of the informer's own, if there is one. */
+  readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
+  /** Whether an object from the wider watch is in the selection. */
+  readonly matches?: (object: JsonObject) => boolean;
 }
 
-/**
- * A selection kept up to date by list and watch. It never gives up: whatever goes wrong is a state, a back-off and
- * another try.
- *
- * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
- */
-export class FollowedSelection implements Following {
+/** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
+export class Informer implements Following {
   readonly selection: Selection;
-  readonly #options: FollowOptions;
-  readonly #times: FollowTimes;
-  readonly #stop = new AbortController();
+  readonly #options: InformerOptions;
+  readonly #times: WatchTimes;
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #gone = new Map<ObjectKey, JsonObject>();
   readonly #edits = new EditMemory();
   #state: FollowingState;
-  #attempt = new AbortController();
-  /** The newest seen. */
   #resourceVersion = "";
-  #mustList = true;
+  #stream: WatchStream | undefined;
+  /** Aborts the present list, watch or back-off. */
+  #attempt = new AbortController();
+  #reconnecting: NodeJS.Timeout | undefined;
+  #lastStored: JsonObject | undefined;
+  #isStopped = false;
   #failures = 0;
   #outages = 0;
-  #wake = new AbortController();
 
-  constructor(options: FollowOptions) {
+  constructor(options: InformerOptions) {
     this.#options = options;
-    this.#times = options.times ?? FOLLOW_TIMES;
+    this.#times = options.times ?? WATCH_TIMES;
     this.selection = options.selection;
     this.#state = {
       kind: "syncing",
@@ -104,132 +89,128 @@ export class FollowedSelection implements Following {
   }
 
   relist(): void {
-    this.#mustList = true;
+    this.#stream = undefined;
     this.#attempt.abort();
-    this.#wake.abort();
-    if (this.#state.kind === "synced")
-      this.#changed({ kind: "syncing", reason: "the objects are being listed again" });
+    this.#distrust("the objects are being listed again");
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#attempt.abort();
-    this.#stop.abort();
-    this.#wake.abort();
   }
 
-  /** Ends a back-off: what was missing may be there now. */
+  /** Ends the back-off of a kind that was not served. */
   wake(): void {
-    if (this.#state.kind === "not-served") this.#wake.abort();
+    if (this.#state.kind === "not-served") this.#attempt.abort();
   }
 
   async #run(): Promise<void> {
-    while (!this.#stop.signal.aborted) {
-      const waitMs = await this.#look();
-      await this.#pause(waitMs);
+    while (!this.#isStopped) {
+      this.#attempt = new AbortController();
+      const { signal } = this.#attempt;
+      const waitMs = await this.#sync(signal).catch((error: unknown) =>
+        signal.aborted ? 0 : this.#failed(error),
+      );
+      this.#expectWatch();
+      if (waitMs > 0) await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
+    clearTimeout(this.#reconnecting);
   }
 
-  /** Lists when needed, then watches until the watch ends. Returns how long to wait before the next look. */
-  async #look(): Promise<number> {
-    const startedAtMs = Date.now();
-    this.#attempt = new AbortController();
+  /** Lists if needed, then watches until the watch ends. Returns how long to wait before the next attempt. */
+  async #sync(signal: AbortSignal): Promise<number> {
+    const { client, selection, findKind, findSharedWatch, matches } = this.#options;
+    const kind = await findKind();
+    if (kind === undefined) return this.#notServed();
+    if (this.#stream?.canResume === false) this.#stream = undefined;
+    const shared = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
+    let healthyAtMs = Infinity;
+    const onOpen = (): void => {
+      healthyAtMs = Date.now() + this.#times.shortWatchMs;
+      if (!signal.aborted) this.#opened();
+    };
     try {
-      const kind = await this.#options.findKind();
-      if (kind === undefined) return this.#notServed();
-      if (this.#mustList) await this.#list(kind);
-      await this.#watch(kind);
-    } catch (error) {
-      if (this.#attempt.signal.aborted) return 0;
-      if (!(error instanceof ClusterError)) {
-        this.#options.log.error("watch failed with an internal error; retrying", {
-          kind: this.selection.kind,
-          error: error instanceof Error ? (error.stack ?? error.message) : String(error),
-        });
+      if (shared === undefined) {
+        const stream =
+          this.#stream ??
+          new WatchStream(
+            { client, kind, selection, times: this.#times },
+            await this.#list(kind, signal),
+          );
+        signal.throwIfAborted();
+        this.#stream = stream;
+        await stream.watch({ onOpen, onEvent: (event) => this.#take(event, true) }, signal);
+      } else {
+        const onEvent = (event: WatchEvent): void =>
+          this.#take(event, matches?.(event.object) === true);
+        await shared.feed({ list: async () => this.#list(kind, signal), onOpen, onEvent }, signal);
       }
-      return this.#failed(error);
+    } finally {
+      if (Date.now() >= healthyAtMs) this.#failures = 0;
     }
-    if (Date.now() - startedAtMs < this.#times.shortWatchMs) return this.#backOff();
-    this.#failures = 0;
-    return 0;
+    return Date.now() >= healthyAtMs ? 0 : this.#backOff();
   }
 
-  async #list(kind: DiscoveredKind): Promise<void> {
+  async #list(kind: DiscoveredKind, signal: AbortSignal): Promise<string> {
     const { items, resourceVersion } = await listPages(this.#options.client, {
-      path: this.#path(kind),
+      path: resourcePath(kind, { namespace: this.selection.namespace }),
       query: selectionQuery(this.selection),
       what: describeSelection(this.selection),
-      signal: this.#attempt.signal,
-      keep: (item) => keepItem(item, this.selection),
+      signal,
+      keep: (item) => this.#compact(item),
     });
-    // What is no longer listed is gone: a gap in the watch must not keep it.
+    signal.throwIfAborted();
     this.#objects.clear();
     for (const item of items) this.#objects.set(objectKey(idOf(item)), item);
     this.#edits.forgetAll();
     this.#resourceVersion = resourceVersion;
-    this.#mustList = false;
-    this.#changed({ kind: "synced", reason: "" });
+    this.#expectWatch();
+    // After a failure, only an open watch restores trust: the list may work while the watch is forbidden.
+    this.#changed(this.#state.kind === "unreadable" ? {} : SYNCED);
+    return resourceVersion;
   }
 
-  async #watch(kind: DiscoveredKind): Promise<void> {
-    const { watchSeconds, idleMs } = this.#times;
-    const seconds = Math.ceil(watchSeconds * (1 - Math.random() / 10));
-    const query = new URLSearchParams({
-      ...selectionQuery(this.selection),
-      watch: "true",
-      allowWatchBookmarks: "true",
-      timeoutSeconds: String(seconds),
-      resourceVersion: this.#resourceVersion,
-    });
-    const path = `${this.#path(kind)}?${query.toString()}`;
-    const stream = await this.#options.client.open({ path, idleMs, signal: this.#attempt.signal });
-    if (stream.kind === "refused") {
-      this.#mustList = stream.answer.status === 410;
-      if (this.#mustList) return;
-      throw translateRefusal(stream.answer, {
-        what: describeSelection(this.selection),
-        isSecret: false,
-      });
-    }
+  #expectWatch(): void {
+    this.#reconnecting ??= setTimeout(() => {
+      this.#reconnecting = undefined;
+      this.#distrust("the watch is reconnecting");
+    }, RECONNECT_MS).unref();
+  }
+
+  #distrust(reason: string): void {
+    if (this.#state.kind === "synced") this.#changed({ kind: "syncing", reason });
+  }
+
+  #opened(): void {
+    clearTimeout(this.#reconnecting);
+    this.#reconnecting = undefined;
     this.#outages = 0;
-    if (this.#state.kind !== "synced") this.#changed({ kind: "synced", reason: "" });
-    const lines = new JsonLines();
-    for await (const chunk of stream.chunks) {
-      const results = lines.push(chunk).map((event) => this.#take(event));
-      // Too old: everything is listed again, and what went meanwhile goes with it.
-      this.#mustList ||= results.includes("expired");
-      if (this.#mustList) return;
-    }
+    if (this.#state.kind !== "synced") this.#changed(SYNCED);
   }
 
-  #take(event: unknown): "changed" | "same" | "expired" {
-    const { type, object } = parseWatchEvent(event) ?? {};
-    if (type === undefined || object === undefined) {
-      const what = describeSelection(this.selection);
-      throw new ClusterError("unreachable", `${what}: the watch sent an invalid event`);
-    }
-    if (type === "ERROR") return this.#takeError(object);
-    this.#resourceVersion = resourceVersionOf(object) || this.#resourceVersion;
-    return type === "BOOKMARK" ? "same" : this.#takeObject(type, object);
-  }
-
-  #takeObject(type: string, object: JsonObject): "changed" | "same" {
-    const key = objectKey(idOf(object));
-    if (type !== "DELETED") {
-      const kept = keepItem(object, this.selection);
-      if (type === "MODIFIED") this.#edits.note(key, this.#objects.get(key), kept);
-      else this.#edits.forget(key);
-      this.#objects.set(key, kept);
-      this.#changed({}, key);
-      return "changed";
-    }
-    this.#keepGone(key, object);
-    // The end of an earlier object of that name says nothing about the present one.
+  #take({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
+    this.#resourceVersion = resourceVersion;
+    if (type === "BOOKMARK") return;
     const present = this.#objects.get(key);
-    if (present === undefined || uidOf(present) !== uidOf(object)) return "same";
-    this.#objects.delete(key);
-    this.#edits.forget(key);
+    if (isSelected && type !== "DELETED") {
+      const stored = this.#compact(object, key);
+      this.#edits.note(key, type === "MODIFIED" ? present : undefined, stored);
+      this.#objects.set(key, stored);
+    } else {
+      if (isSelected) this.#keepGone(key, object);
+      // The deletion of an earlier object with this name says nothing about the present one.
+      if (present === undefined || uidOf(present) !== uidOf(object)) return;
+      this.#objects.delete(key);
+      this.#edits.forget(key);
+    }
     this.#changed({}, key);
-    return "changed";
+  }
+
+  #compact(item: JsonObject, key?: ObjectKey): JsonObject {
+    const kept = keepItem(item, this.selection);
+    const similar = this.#objects.get(key ?? objectKey(idOf(kept))) ?? this.#lastStored;
+    this.#lastStored = shareEqualParts(kept, similar);
+    return this.#lastStored;
   }
 
   #keepGone(key: ObjectKey, object: JsonObject): void {
@@ -241,17 +222,8 @@ export class FollowedSelection implements Following {
     if (this.#gone.size > GONE_MAX && oldest !== undefined) this.#gone.delete(oldest);
   }
 
-  #takeError(status: JsonObject): "expired" {
-    const code = status["code"];
-    if (code === 410) return "expired";
-    throw translateRefusal(
-      { status: typeof code === "number" ? code : 500, body: status, retryAfterMs: undefined },
-      { what: describeSelection(this.selection), isSecret: false },
-    );
-  }
-
   #notServed(): number {
-    this.#mustList = true;
+    this.#stream = undefined;
     this.#objects.clear();
     const reason = `the cluster does not serve ${this.selection.kind} in ${this.selection.apiVersion}`;
     if (this.#state.kind !== "not-served") this.#changed({ kind: "not-served", reason });
@@ -259,14 +231,22 @@ export class FollowedSelection implements Following {
   }
 
   #failed(error: unknown): number {
-    const code = error instanceof ClusterError ? error.code : undefined;
+    const { code, retryAfterMs = 0 }: Partial<ClusterError> =
+      error instanceof ClusterError ? error : {};
+    if (code === undefined) {
+      this.#options.log.error("watch failed with an internal error; retrying", {
+        kind: this.selection.kind,
+        error: stackOf(error),
+      });
+    }
     if (code === "unknown-kind") return this.#notServed();
     this.#outages += 1;
     const reason = error instanceof Error ? error.message : String(error);
-    const isDoubtful = this.#state.kind !== "synced" || this.#outages > OUTAGES_UNNOTICED;
+    const isDoubtful =
+      this.#state.kind !== "synced" || code === "forbidden" || this.#outages > OUTAGES_UNNOTICED;
     const isNews = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
     if (isDoubtful && isNews) this.#changed({ kind: "unreadable", reason, code });
-    return this.#backOff();
+    return this.#backOff() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
   }
 
   /** Doubles with each failure in a row; half of it is chance, so that many followers do not come at once. */
@@ -280,33 +260,19 @@ export class FollowedSelection implements Following {
   #changed(to: Partial<Pick<FollowingState, "kind" | "reason" | "code">>, key?: ObjectKey): void {
     const version = this.#state.version + 1;
     this.#state = { ...this.#state, ...to, version, changedAtMs: Date.now() };
-    if (this.#stop.signal.aborted) return;
-    try {
-      this.#options.onChange(key);
-    } catch (error) {
-      this.#options.log.error("a watch event handler failed; the watch continues", {
-        kind: this.selection.kind,
-        error: error instanceof Error ? (error.stack ?? error.message) : String(error),
-      });
-    }
-  }
-
-  async #pause(waitMs: number): Promise<void> {
-    if (waitMs === 0) return;
-    this.#wake = new AbortController();
-    const signal = AbortSignal.any([this.#wake.signal, this.#stop.signal]);
-    await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
-  }
-
-  #path(kind: DiscoveredKind): string {
-    return resourcePath(kind, { namespace: this.selection.namespace });
+    if (!this.#isStopped) notify(this.#options.onChange, key, this.#options.log);
   }
 }
 
-/** One line of a watch; `undefined` when it is none. @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
-function parseWatchEvent(
-  event: unknown,
-): { readonly type: string | undefined; readonly object: JsonObject | undefined } | undefined {
-  if (!isJsonObject(event)) return undefined;
-  return { type: textAt(event, "type"), object: objectAt(event, "object") };
+/** A handler that throws must not end the watch, or keep other handlers from running. */
+export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: LogPort): void {
+  try {
+    handler(key);
+  } catch (error) {
+    log.error("a watch event handler failed; the watch continues", { error: stackOf(error) });
+  }
+}
+
+function stackOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CredentialCache } from "../../../../../src/adapters/kubernetes/credentials/cache.ts";
 import {
   type Credentials,
@@ -96,7 +96,7 @@ describe("loadCredentials", () => {
       what: "no YAML",
       context: undefined,
       text: "a: [",
-      says: "unexpected end of the stream within a flow collection",
+      says: "invalid YAML at line 1",
     },
     {
       what: "no server",
@@ -165,6 +165,82 @@ describe("loadCredentials", () => {
     const text = `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]\n`;
     const load = loadFrom(await temporaryFolder(), text);
     await expect(load).rejects.toThrow("cannot obtain credentials: spawn /no/such/plugin ENOENT");
+  });
+});
+
+test("the first definition wins, and missing files, empty files and unused contexts are ignored", async () => {
+  const folder = await temporaryFolder();
+  const files = ["missing", "empty", "first", "second"].map((name) => join(folder, name));
+  await writeFile(files[1], "");
+  await writeFile(
+    files[2],
+    CLUSTER.replace("http://proxy:3128", "").replace(
+      "contexts:",
+      "contexts:\n  - { name: unused, context: {} }",
+    ),
+  );
+  await writeFile(files[3], CLUSTER.replace("api.example", "other.example"));
+  expect(await loadCredentials({ kind: "kubeconfig", files, context: undefined })).toMatchObject({
+    server: "https://api.example:6443/base",
+    proxyUrl: undefined,
+  });
+});
+
+test("an OIDC auth provider supplies its unexpired token", async () => {
+  const token = `e30.${Buffer.from('{"exp":99999999999}').toString("base64url")}.x`;
+  const text = `${CLUSTER}users: [{ name: u, user: { auth-provider: { name: oidc, config: { id-token: ${token} } } } }]`;
+  expect((await loadFrom(await temporaryFolder(), text)).headers).toEqual({
+    authorization: `Bearer ${token}`,
+  });
+}, 30_000);
+
+describe("an exec plugin beside the kubeconfig", () => {
+  async function withPlugin(script: string, timeoutMs = 10_000) {
+    const folder = await temporaryFolder();
+    await writeFile(join(folder, "plugin"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const path = join(folder, "kubeconfig");
+    const exec =
+      "{ apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never, provideClusterInfo: true }";
+    await writeFile(path, `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]`);
+    const cache = new CredentialCache(async (signal) =>
+      loadCredentials(
+        { kind: "kubeconfig", files: [path], context: undefined },
+        { signal, timeoutMs },
+      ),
+    );
+    return { folder, cache };
+  }
+
+  test("gets KUBERNETES_EXEC_INFO, and its token is kept until it expires", async () => {
+    vi.setSystemTime("2030-01-01T00:00:00Z");
+    onTestFinished(() => void vi.useRealTimers());
+    const { folder, cache } = await withPlugin(
+      `echo "$KUBERNETES_EXEC_INFO" > "$0.info"; echo '{"status":{"token":"t","expirationTimestamp":"2030-01-01T01:00:00Z"}}'`,
+    );
+    const first = await cache.get();
+    expect(JSON.parse(await readFile(join(folder, "plugin.info"), "utf8"))).toMatchObject({
+      kind: "ExecCredential",
+      spec: { interactive: false, cluster: { "tls-server-name": "other" } },
+    });
+    vi.setSystemTime("2030-01-01T00:59:00Z");
+    expect(await cache.get()).toBe(first);
+    vi.setSystemTime("2030-01-01T01:00:01Z");
+    expect(await cache.get()).not.toBe(first);
+  });
+
+  test.each([
+    ["echo >&2; echo Enter code >&2; read code", /exited with 1: Enter code$/],
+    ["echo secret", /did not print an ExecCredential as JSON$/],
+    ["echo {}", /neither a token nor a certificate/],
+    ["exec yes", /printed more than 1 MiB/],
+  ])("`%s` is reported", async (script, message) => {
+    await expect((await withPlugin(script)).cache.get()).rejects.toThrow(message);
+  });
+
+  test("is stopped at its time limit", async () => {
+    await expect((await withPlugin("exec sleep 60", 100)).cache.get()).rejects.toThrow(
+      "did not finish within 0.1s",
+    );
   });
 });
 

@@ -91,6 +91,29 @@ describe("HttpClient", () => {
     expect(api.client.counts()).toEqual({ reads: 2, writes: 1, watches: 1 });
   });
 
+  test("a read waits as long as Retry-After says, and a write is not sent again before then", async () => {
+    const api = await startScriptedApi((_, response) => {
+      sendJson(response, {
+        status: api.requests.length > 2 ? 200 : 429,
+        body: {},
+        headers: { "retry-after": "2" },
+      });
+    });
+    expect((await api.client.send(WRITE)).status).toBe(429);
+    expect([(await api.client.send(WRITE)).status, api.requests.length]).toEqual([429, 1]);
+    expect((await api.client.send(GET)).status).toBe(200);
+    await expect.poll(async () => (await api.client.send(WRITE)).status).toBe(200);
+    expect(api.requests).toHaveLength(4);
+  });
+
+  test("requests that hang in every slot do not block the next one", async () => {
+    const api = await startScriptedApi((request, response) => {
+      if (request.method === "GET") sendJson(response, { body: {} });
+    });
+    for (let slot = 0; slot < 4; slot += 1) api.client.send(WRITE).catch(() => undefined);
+    expect((await api.client.send(GET)).status).toBe(200);
+  });
+
   test("after close every request is refused", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await api.client.close();

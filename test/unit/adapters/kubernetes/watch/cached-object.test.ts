@@ -1,5 +1,9 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
-import { trimPod } from "../../../../../src/adapters/kubernetes/watch/cached-object.ts";
+import {
+  shareEqualParts,
+  trimPod,
+} from "../../../../../src/adapters/kubernetes/watch/cached-object.ts";
 
 test("a pod keeps what the rollout rules read, and nothing else", () => {
   const metadata = {
@@ -35,4 +39,25 @@ test("a pod keeps what the rollout rules read, and nothing else", () => {
     spec: { containers: [{ name: "web", image: "web:1.2.3" }] },
     status,
   });
+});
+
+test("sharing never changes a value", () => {
+  const json = fc.oneof(
+    fc.json({ maxDepth: 3 }),
+    fc.constantFrom("[]", "{}", "[1]", '{"0":1}', '{"0":1,"1":2}', '{"__proto__":{}}'),
+  );
+  fc.assert(
+    fc.property(json, json, (a, b) => {
+      const [fresh, similar] = [`{"x":${a}}`, `{"x":${b}}`];
+      const other = JSON.parse(similar);
+      expect(JSON.stringify(shareEqualParts(JSON.parse(fresh), other))).toBe(fresh);
+      expect(JSON.stringify(other)).toBe(similar);
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+test("equal parts are held once", () => {
+  const first = { name: "a", spec: { ports: [{ port: 80 }] } };
+  expect(shareEqualParts({ ...structuredClone(first), name: "b" }, first)["spec"]).toBe(first.spec);
 });

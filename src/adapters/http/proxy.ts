@@ -1,0 +1,67 @@
+import { BlockList, isIP } from "node:net";
+import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from "undici";
+
+/** The proxy setting is not a usable URL. The message omits the value, which may hold a password. */
+export class InvalidProxyError extends Error {
+  readonly code = "ERR_INVALID_PROXY";
+
+  constructor() {
+    super("invalid proxy URL; expected host:port, or an http, https or socks5 URL");
+  }
+}
+
+/** Like Go and Git, assumes `http://` when the scheme is missing. Returns `undefined` for an empty or invalid value. */
+export function parseProxy(value: string): URL | undefined {
+  const text = value.includes("://")
+    ? value.trim().replace(/^socks5h:/, "socks5:")
+    : `http://${value.trim()}`;
+  return /^(?:https?|socks5?):/i.test(text) && URL.canParse(text) ? new URL(text) : undefined;
+}
+
+/** Whether `NO_PROXY` covers the URL. Entries are `*`, CIDR ranges, and domains or addresses with an optional port. */
+export function bypassesProxy(target: URL, noProxy: string): boolean {
+  const host = withoutBrackets(target.hostname);
+  const port = target.port || (target.protocol === "https:" ? "443" : "80");
+  return noProxy
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .some((entry) => {
+      if (entry === "*") return true;
+      const [, name = entry, entryPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+      if (name === "" || entryPort !== port) return false;
+      if (isIP(host) !== 0) return isInRange(host, withoutBrackets(name));
+      return `.${host}`.endsWith(`.${name.replace(/^\*?\./, "")}`);
+    });
+}
+
+/** Opens connections to one origin, through the proxy if there is one for it. @throws {InvalidProxyError} */
+export function openPool(
+  origin: URL,
+  {
+    proxy = "",
+    noProxy = "",
+  }: { readonly proxy?: string | undefined; readonly noProxy?: string | undefined },
+  options: Pick<Pool.Options, "connections" | "keepAliveTimeout"> & {
+    readonly connect: buildConnector.BuildOptions;
+  },
+): Dispatcher {
+  if (proxy.trim() === "" || bypassesProxy(origin, noProxy))
+    return new Pool(origin.origin, options);
+  const url = parseProxy(proxy);
+  if (url === undefined) throw new InvalidProxyError();
+  return new ProxyAgent({ ...options, uri: url.href, requestTls: options.connect });
+}
+
+function isInRange(address: string, range: string): boolean {
+  const [family, bitsMax] =
+    isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
+  const [, network = range, bits = bitsMax] = /^(.*)\/(\d+)$/.exec(range) ?? [];
+  if (isIP(network) !== isIP(address) || Number(bits) > bitsMax) return false;
+  const list = new BlockList();
+  list.addSubnet(network, Number(bits), family);
+  return list.check(address, family);
+}
+
+function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, "$1");
+}

@@ -1,0 +1,155 @@
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { parse, YAMLError } from "yaml";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
+import { explainUnreadable } from "../../../core/messages/errors.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../core/object/json.ts";
+
+/** A cluster or user as written, with the folder against which its relative paths resolve. */
+export interface KubeconfigEntry {
+  readonly fields: JsonObject;
+  readonly folder: string;
+}
+
+export interface KubeContext {
+  /** The origin of the settings, for messages. */
+  readonly where: string;
+  readonly name: string;
+  readonly namespace: string | undefined;
+  readonly cluster: KubeconfigEntry;
+  readonly user: KubeconfigEntry;
+}
+
+const ADVICE = "set cluster.kubeconfig and cluster.context, or $KUBECONFIG";
+const SERVICE_ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+/**
+ * Merges files as kubectl does: the first definition of a name wins, missing and empty files are skipped, and only the
+ * chosen context is validated.
+ *
+ * @see https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
+ */
+export async function readContext(
+  paths: readonly string[],
+  chosen: string | undefined,
+): Promise<KubeContext> {
+  const where = `kubeconfig ${paths.join(", ")}`;
+  const existing = paths.filter((path) => existsSync(path));
+  // If no file exists, reading the first one reports why.
+  const read = await Promise.all(
+    (existing.length > 0 ? existing : paths.slice(0, 1)).map(readKubeconfig),
+  );
+  const files = read.filter((file) => file !== undefined);
+  if (files.length === 0) throw invalidFile(where, "the file is empty");
+  const name =
+    chosen ?? files.map(({ fields }) => textAt(fields, "current-context")).find(Boolean) ?? "";
+  const contexts = mergeEntries(files, "context");
+  const context = contexts.get(name)?.fields;
+  const cluster = mergeEntries(files, "cluster").get(textAt(context, "cluster") ?? "");
+  if (context === undefined || cluster === undefined) {
+    const known =
+      contexts.size === 0
+        ? "it has no contexts"
+        : `available contexts: ${[...contexts.keys()].join(", ")}`;
+    const what =
+      name === ""
+        ? "no current context is set"
+        : `context "${name}" does not exist or has no cluster`;
+    throw new ClusterError("no-cluster", `${where}: ${what} (${known}); set cluster.context`);
+  }
+  const user = mergeEntries(files, "user").get(textAt(context, "user") ?? "") ?? {
+    fields: {},
+    folder: "",
+  };
+  return { where, name, namespace: textAt(context, "namespace") || undefined, cluster, user };
+}
+
+/** The context of the pod's service account. */
+export async function readPodContext(): Promise<KubeContext> {
+  const {
+    KUBERNETES_SERVICE_HOST: host = "",
+    KUBERNETES_SERVICE_PORT: port = "",
+    LOCKSTEP_SERVICE_ACCOUNT_DIR: folder = SERVICE_ACCOUNT_FOLDER,
+  } = process.env;
+  if (host === "" || port === "") {
+    throw new ClusterError(
+      "no-cluster",
+      "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig, or to embedded for a trial",
+    );
+  }
+  // These ports belong to a sidecar such as `kubectl proxy`, which authenticates on our behalf.
+  const isPlain = ["80", "8080", "8001"].includes(port);
+  const server = `${isPlain ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  const advice = "set automountServiceAccountToken: true on the pod";
+  const token = isPlain
+    ? ""
+    : await readCredentialFile("token file", resolve(folder, "token"), advice);
+  const namespace = await readFile(resolve(folder, "namespace"), "utf8").catch(() => undefined);
+  return {
+    where: "in-cluster",
+    name: "in-cluster",
+    namespace: namespace?.trim(),
+    cluster: { folder, fields: { server, "certificate-authority": "ca.crt" } },
+    user: { folder, fields: { token } },
+  };
+}
+
+/** @throws {ClusterError} `no-cluster` */
+export async function readCredentialFile(
+  what: string,
+  path: string,
+  advice: string,
+): Promise<string> {
+  try {
+    return decodeText(await readFile(path)).text;
+  } catch (cause) {
+    if (!(cause instanceof Error && "code" in cause)) throw cause;
+    const why = explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
+    throw new ClusterError("no-cluster", `${what} ${path}: ${why}; ${advice}`, { cause });
+  }
+}
+
+async function readKubeconfig(path: string): Promise<KubeconfigEntry | undefined> {
+  const text = await readCredentialFile("kubeconfig", path, ADVICE);
+  let fields: unknown;
+  try {
+    fields = parse(text, { merge: true, uniqueKeys: false, logLevel: "error" });
+  } catch (error) {
+    // The parser's message quotes the file, which holds credentials.
+    const line = error instanceof YAMLError ? error.linePos?.[0].line : undefined;
+    throw invalidFile(
+      `kubeconfig ${path}`,
+      line === undefined ? "invalid YAML" : `invalid YAML at line ${line}`,
+    );
+  }
+  if (fields === null) return undefined;
+  if (!isJsonObject(fields)) throw invalidFile(`kubeconfig ${path}`, "expected a YAML mapping");
+  return { fields, folder: dirname(resolve(path)) };
+}
+
+function mergeEntries(
+  files: readonly KubeconfigEntry[],
+  kind: "cluster" | "context" | "user",
+): ReadonlyMap<string, KubeconfigEntry> {
+  const merged = new Map<string, KubeconfigEntry>();
+  for (const { fields, folder } of files) {
+    for (const entry of listAt(fields, `${kind}s`)) {
+      const name = textAt(entry, "name");
+      if (name !== undefined && !merged.has(name))
+        merged.set(name, { fields: objectAt(entry, kind) ?? {}, folder });
+    }
+  }
+  return merged;
+}
+
+function invalidFile(where: string, why: string): ClusterError {
+  return new ClusterError("no-cluster", `${where}: ${why}; correct the file, or ${ADVICE}`);
+}

@@ -1,0 +1,236 @@
+import { createSecureContext } from "node:tls";
+import type { Dispatcher } from "undici";
+import { ClusterError } from "../../../core/base/errors.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
+import { isJsonObject, type JsonObject } from "../../../core/object/json.ts";
+import { openPool } from "../../http/proxy.ts";
+import type { Credentials } from "../credentials/credentials.ts";
+
+/** Any response, errors included. A body that is not a JSON object becomes its `message`. */
+export interface ApiAnswer {
+  readonly status: number;
+  readonly body: JsonObject;
+  readonly retryAfterMs: number | undefined;
+}
+
+/** A watch that the server accepted, or its error. */
+export type ApiStream =
+  | { readonly kind: "open"; readonly chunks: AsyncIterable<Buffer> }
+  | { readonly kind: "refused"; readonly answer: ApiAnswer };
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: Record<string, string | string[]>;
+  readonly body: string | null;
+}
+
+const CONNECT_TIMEOUT_MS = 10_000;
+/** The server itself gives up after 60 s; a webhook may take 30 s of them. */
+const REQUEST_TIMEOUT_MS = 65_000;
+const KEEP_ALIVE_MS = 60_000;
+/** One page of a list holds at most 500 objects; this is far above any page seen. */
+const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Keep-alive connections to one server with one set of certificates. Each request in flight has its own connection. */
+export class Transport {
+  readonly #server: string;
+  readonly #origin: string;
+  readonly #basePath: string;
+  readonly #requests: Dispatcher;
+  readonly #watches: Dispatcher;
+  #credentials: Credentials;
+
+  constructor(credentials: Credentials) {
+    const { server, tls, proxyUrl } = credentials;
+    const url = new URL(server);
+    this.#credentials = credentials;
+    this.#server = server;
+    this.#origin = url.origin;
+    this.#basePath = url.pathname === "/" ? "" : url.pathname;
+    try {
+      // Without a shared context, every connection parses and keeps its own copy of the certificates.
+      const connect = {
+        ...tls,
+        secureContext: createSecureContext(tls),
+        timeout: CONNECT_TIMEOUT_MS,
+      };
+      const options = { connect, keepAliveTimeout: KEEP_ALIVE_MS };
+      const proxy = proxyUrl === undefined ? proxyFromEnvironment(url) : { proxy: proxyUrl };
+      this.#requests = openPool(url, proxy, options);
+      this.#watches = openPool(url, proxy, options);
+    } catch (error) {
+      throw translateOutage(error, server) ?? error;
+    }
+  }
+
+  /** Tokens are sent with each request, so only the server, certificates and proxy must match. */
+  serves(credentials: Credentials): boolean {
+    if (credentials === this.#credentials) return true;
+    if (connectionKey(credentials) !== connectionKey(this.#credentials)) return false;
+    this.#credentials = credentials;
+    return true;
+  }
+
+  /** Uses undici's handler interface, which avoids a stream and an AbortSignal for every request. */
+  async send(request: HttpRequest, signal: AbortSignal | undefined): Promise<ApiAnswer> {
+    signal?.throwIfAborted();
+    const server = this.#server;
+    return new Promise((resolve, reject) => {
+      const chunks: Buffer[] = [];
+      let [status, sizeBytes] = [0, 0];
+      let retryAfterMs: number | undefined;
+      let active: Dispatcher.DispatchController | undefined;
+      let failure: Error | undefined;
+      const timer = setTimeout(
+        () => fail(new ClusterError("unreachable", `${server}: the request timed out`)),
+        REQUEST_TIMEOUT_MS,
+      ).unref();
+      function cancel(): void {
+        fail(new ClusterError("unreachable", `${server}: the request was cancelled`));
+      }
+      function cleanUp(): void {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", cancel);
+      }
+      function fail(error: Error): void {
+        failure = error;
+        cleanUp();
+        reject(translateOutage(error, server) ?? error);
+        active?.abort(error);
+      }
+      signal?.addEventListener("abort", cancel);
+      this.#requests.dispatch(this.#address(request), {
+        onRequestStart(controller) {
+          active = controller;
+          if (failure !== undefined) controller.abort(failure);
+        },
+        onResponseStart(_, statusCode, headers) {
+          status = statusCode;
+          retryAfterMs = parseRetryAfter(headers["retry-after"]);
+        },
+        onResponseData(_, chunk) {
+          sizeBytes += chunk.length;
+          if (sizeBytes <= ANSWER_BYTES_MAX) chunks.push(chunk);
+          else
+            fail(new ClusterError("too-large", `${server}: the response is larger than 256 MiB`));
+        },
+        onResponseEnd() {
+          cleanUp();
+          resolve({ status, body: parseBody(Buffer.concat(chunks).toString()), retryAfterMs });
+        },
+        onResponseError(_, error) {
+          active = undefined;
+          fail(error);
+        },
+      });
+    });
+  }
+
+  async open(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
+    try {
+      const {
+        statusCode: status,
+        headers,
+        body,
+      } = await this.#watches.request({
+        ...this.#address(request),
+        signal,
+        bodyTimeout: idleMs,
+        headersTimeout: REQUEST_TIMEOUT_MS,
+      });
+      const chunks = readChunks(body, this.#server);
+      if (status === 200) return { kind: "open", chunks };
+      let text = "";
+      for await (const chunk of chunks) {
+        text += chunk.toString();
+        if (text.length > ANSWER_BYTES_MAX) break;
+      }
+      return {
+        kind: "refused",
+        answer: {
+          status,
+          body: parseBody(text),
+          retryAfterMs: parseRetryAfter(headers["retry-after"]),
+        },
+      };
+    } catch (error) {
+      throw translateOutage(error, this.#server) ?? error;
+    }
+  }
+
+  /** Lets requests in flight finish. Watches are cut, and resume on the next transport. */
+  async retire(): Promise<void> {
+    await Promise.all([this.#requests.close(), this.#watches.destroy()]);
+  }
+
+  async destroy(): Promise<void> {
+    await Promise.all([this.#requests.destroy(), this.#watches.destroy()]);
+  }
+
+  #address(request: HttpRequest): HttpRequest & { readonly origin: string } {
+    return { ...request, origin: this.#origin, path: this.#basePath + request.path };
+  }
+}
+
+function connectionKey({ server, tls, proxyUrl }: Credentials): string {
+  return JSON.stringify([server, tls, proxyUrl]);
+}
+
+/** As in client-go, the server's scheme selects the variable, and loopback is never proxied. */
+function proxyFromEnvironment({ hostname, protocol }: URL): Parameters<typeof openPool>[1] {
+  if (isLoopback(hostname)) return {};
+  const [proxy, noProxy] = [protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY", "NO_PROXY"].map(
+    (name) => process.env[name] || process.env[name.toLowerCase()],
+  );
+  return { proxy, noProxy };
+}
+
+/** The body of a watch; a connection that breaks under it is an outage like any other. */
+async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncIterable<Buffer> {
+  try {
+    for await (const chunk of body) {
+      if (Buffer.isBuffer(chunk)) yield chunk;
+    }
+  } catch (error) {
+    throw translateOutage(error, server) ?? error;
+  }
+}
+
+/** Proxies and the server's own mux answer in plain text. */
+function parseBody(text: string): JsonObject {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  return isJsonObject(value) ? value : { message: text.trim() };
+}
+
+/** The API server sends seconds, never a date. */
+function parseRetryAfter(header: string | string[] | undefined): number | undefined {
+  const seconds = typeof header === "string" && /^\d{1,6}$/.test(header) ? Number(header) : -1;
+  return seconds < 0 ? undefined : seconds * 1_000;
+}
+
+/** What Node's network and TLS layers call the ways in which no answer comes. */
+const NETWORK_CODE =
+  /^(?:E(?:CONN(?:REFUSED|RESET|ABORTED)|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|HOSTDOWN|PIPE|PROTO|ADDRNOTAVAIL)|UND_ERR_.*|ERR_INVALID_PROXY|CERT_.*|ERR_TLS_.*|ERR_SSL_.*|ERR_OSSL_.*|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_.*|HPE_.*)$/;
+
+/** The refusal that a failed connection means; `undefined` for an error that is none. */
+function translateOutage(error: unknown, server: string): ClusterError | undefined {
+  if (error instanceof ClusterError) return error;
+  if (!(error instanceof Error)) return undefined;
+  const code = codeOf(error);
+  if (code === undefined || !NETWORK_CODE.test(code)) return undefined;
+  const why = error.message === "" ? code : `${error.message} (${code})`;
+  return new ClusterError("unreachable", `${server}: the API server cannot be reached: ${why}`, {
+    cause: error,
+  });
+}
+
+function codeOf(error: Error): string | undefined {
+  if ("code" in error && typeof error.code === "string") return error.code;
+  return error.cause instanceof Error ? codeOf(error.cause) : undefined;
+}

@@ -1,0 +1,162 @@
+import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
+import { type JsonObject, textAt } from "../../../core/object/json.ts";
+import { labelOf } from "../../../core/object/live-object.ts";
+import type { Following, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
+import type { LogPort } from "../../../ports/log-port.ts";
+import type { DiscoveredKind } from "../discovery/documents.ts";
+import type { HttpClient } from "../http/client.ts";
+import { Informer, notify } from "./informer.ts";
+import { SharedWatch } from "./shared-watch.ts";
+import { WATCH_TIMES } from "./watch-stream.ts";
+
+interface PoolOptions {
+  readonly client: HttpClient;
+  readonly findKind: (selection: Selection) => Promise<DiscoveredKind | undefined>;
+  readonly log: LogPort;
+}
+
+interface Entry {
+  readonly informer: Informer;
+  readonly handlers: Set<{ readonly onChange: WatchHandler }>;
+  readonly stop: () => void;
+}
+
+/** The informers that one wider watch could feed. */
+interface Group {
+  size: number;
+  isShareable: boolean;
+  watch?: SharedWatch;
+}
+
+interface Widening {
+  readonly wide: Selection;
+  /** A wide watch also carries events that nobody needs, so it pays off only above this many selections. */
+  readonly separateMax: number;
+  readonly matches: (object: JsonObject) => boolean;
+}
+
+/** The informers of one identity. Equal selections share an informer, and similar ones share a watch. */
+export class InformerPool {
+  readonly #options: PoolOptions;
+  readonly #entries = new Map<string, Entry>();
+  readonly #groups = new Map<string, Group>();
+
+  constructor(options: PoolOptions) {
+    this.#options = options;
+  }
+
+  follow(selection: Selection, onChange: WatchHandler): Following {
+    const { informer, handlers, stop } =
+      this.#entries.get(keyOf(selection)) ?? this.#start(selection);
+    const handler = { onChange };
+    handlers.add(handler);
+    if (informer.state().kind !== "syncing") {
+      queueMicrotask(() => {
+        if (handlers.has(handler)) notify(onChange, undefined, this.#options.log);
+      });
+    }
+    return {
+      selection,
+      state: () => informer.state(),
+      relist: () => informer.relist(),
+      stop() {
+        if (handlers.delete(handler) && handlers.size === 0) stop();
+      },
+    };
+  }
+
+  /** Retries the kinds that were not served. */
+  wake(): void {
+    for (const { informer } of this.#entries.values()) informer.wake();
+  }
+
+  stop(): void {
+    for (const { stop } of this.#entries.values()) stop();
+  }
+
+  #start(selection: Selection): Entry {
+    const { client, findKind, log } = this.#options;
+    const { wide, separateMax, matches } = widen(selection);
+    const group = this.#groups.get(keyOf(wide)) ?? {
+      size: 0,
+      // Secrets that no stack asked for should not reach this process.
+      isShareable: wide.kind !== "Secret" || wide.labelSelector !== "",
+    };
+    this.#groups.set(keyOf(wide), group);
+    group.size += 1;
+    const handlers: Entry["handlers"] = new Set();
+    const informer = new Informer({
+      client,
+      selection,
+      log,
+      findKind: async () => findKind(selection),
+      findSharedWatch: async (kind) =>
+        group.size > separateMax ? this.#share(group, kind, wide) : undefined,
+      matches,
+      onChange(key) {
+        for (const { onChange } of handlers) notify(onChange, key, log);
+      },
+    });
+    const stop = (): void => {
+      handlers.clear();
+      informer.stop();
+      this.#entries.delete(keyOf(selection));
+      group.size -= 1;
+      if (group.size > 0) return;
+      group.watch?.stop();
+      this.#groups.delete(keyOf(wide));
+    };
+    const entry = { informer, handlers, stop };
+    this.#entries.set(keyOf(selection), entry);
+    return entry;
+  }
+
+  async #share(
+    group: Group,
+    kind: DiscoveredKind,
+    selection: Selection,
+  ): Promise<SharedWatch | undefined> {
+    if (!group.isShareable) return undefined;
+    if (group.watch === undefined || group.watch.isStopped) {
+      group.watch = new SharedWatch({
+        client: this.#options.client,
+        kind,
+        selection,
+        times: WATCH_TIMES,
+      });
+    }
+    const { watch } = group;
+    group.isShareable = await watch.opened;
+    return group.isShareable ? watch : undefined;
+  }
+}
+
+/** Drops the one part in which the selections of different stacks differ: the ApplySet, the name or the namespace. */
+function widen(selection: Selection): Widening {
+  const { labelSelector, name, namespace } = selection;
+  const [, label, applySet] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
+  if (label === CONTROL_KEYS.partOf) {
+    return {
+      wide: { ...selection, labelSelector: label },
+      separateMax: 4,
+      matches: (object) => labelOf(object, label) === applySet,
+    };
+  }
+  if (name !== "") {
+    return {
+      wide: { ...selection, name: "" },
+      separateMax: 8,
+      matches: (object) => textAt(object, "metadata", "name") === name,
+    };
+  }
+  return {
+    wide: { ...selection, namespace: "" },
+    separateMax: 16,
+    matches: (object) =>
+      namespace === "" || (textAt(object, "metadata", "namespace") ?? namespace) === namespace,
+  };
+}
+
+function keyOf({ apiVersion, kind, namespace, labelSelector, name }: Selection): string {
+  return [apiVersion, kind, namespace, labelSelector, name].join("\n");
+}

@@ -1,0 +1,138 @@
+import { ClusterError } from "../../../core/base/errors.ts";
+import { textAt } from "../../../core/object/json.ts";
+import { translateRefusal } from "../http/api-errors.ts";
+import { NAMES_ONLY } from "../resources/kind-search.ts";
+import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
+import {
+  RECONNECT_MS,
+  type WatchEvent,
+  type WatchListener,
+  WatchStream,
+  type WatchTarget,
+} from "./watch-stream.ts";
+
+export interface Subscriber extends WatchListener {
+  /** Lists the subscriber's own selection, and returns the resource version of the list. */
+  readonly list: () => Promise<string>;
+}
+
+interface Subscription {
+  readonly onEvent: (event: WatchEvent, version: bigint) => void;
+  readonly onEnd: () => void;
+}
+
+/** Events kept while a subscriber lists. Beyond this it has to start again. */
+const BACKLOG_MAX = 20_000;
+
+/**
+ * One wide watch that feeds many informers. It stores no objects: each informer lists its own selection, and receives
+ * the events that are newer than that list. The watch ends at the first gap, and its subscribers list again.
+ */
+export class SharedWatch {
+  /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
+  readonly opened: Promise<boolean>;
+  readonly #subscriptions = new Set<Subscription>();
+  readonly #stop = new AbortController();
+  #stream: WatchStream | undefined;
+  #error: Error | undefined;
+
+  constructor(target: WatchTarget) {
+    this.opened = new Promise((resolve, reject) => {
+      this.#run(target, resolve).then(
+        () => this.stop(),
+        (error: Error) => {
+          if (error instanceof ClusterError && error.code === "forbidden") resolve(false);
+          else if (!this.isStopped) {
+            this.#error = error;
+            reject(error);
+          }
+          this.stop();
+        },
+      );
+      this.#stop.signal.addEventListener("abort", () => resolve(true));
+    });
+  }
+
+  get isStopped(): boolean {
+    return this.#stop.signal.aborted;
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    for (const { onEnd } of this.#subscriptions) onEnd();
+  }
+
+  /** Feeds the subscriber until the watch ends or the signal aborts. @throws {ClusterError} */
+  async feed(subscriber: Subscriber, signal: AbortSignal): Promise<void> {
+    const joinedAt = BigInt(this.#stream?.resourceVersion ?? 0);
+    const backlog: [WatchEvent, bigint][] = [];
+    let listedAt: bigint | undefined;
+    let end: (() => void) | undefined;
+    const subscription: Subscription = {
+      onEvent(event, version) {
+        if (listedAt === undefined) {
+          if (backlog.length < BACKLOG_MAX) backlog.push([event, version]);
+        } else if (version > listedAt && !signal.aborted) subscriber.onEvent(event);
+      },
+      onEnd: () => end?.(),
+    };
+    this.#subscriptions.add(subscription);
+    signal.addEventListener("abort", subscription.onEnd);
+    try {
+      listedAt = BigInt(await subscriber.list());
+      // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
+      if (listedAt < joinedAt) this.stop();
+      if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
+        await new Promise<void>((resolve) => {
+          end = resolve;
+          subscriber.onOpen();
+          for (const [event, version] of backlog.splice(0)) subscription.onEvent(event, version);
+        });
+      }
+      if (this.#error !== undefined) throw this.#error;
+    } finally {
+      this.#subscriptions.delete(subscription);
+      signal.removeEventListener("abort", subscription.onEnd);
+    }
+  }
+
+  async #run(target: WatchTarget, onOpened: (isUsable: boolean) => void): Promise<void> {
+    const { signal } = this.#stop;
+    const start = await readResourceVersion(target, signal);
+    // Aggregated APIs need not use versions that can be ordered.
+    if (!/^\d+$/.test(start)) return onOpened(false);
+    const stream = new WatchStream(target, start);
+    this.#stream = stream;
+    let reconnecting: NodeJS.Timeout | undefined;
+    const listener: WatchListener = {
+      onOpen() {
+        clearTimeout(reconnecting);
+        onOpened(true);
+      },
+      onEvent: (event) => {
+        const version = BigInt(event.resourceVersion);
+        for (const { onEvent } of this.#subscriptions) onEvent(event, version);
+      },
+    };
+    while (stream.canResume && !signal.aborted) {
+      const healthyAtMs = Date.now() + target.times.shortWatchMs;
+      await stream.watch(listener, signal).catch((error: unknown) => {
+        const isCut = error instanceof ClusterError && error.code === "unreachable";
+        if (!isCut || !stream.canResume || Date.now() < healthyAtMs) throw error;
+      });
+      if (Date.now() < healthyAtMs) return;
+      reconnecting = setTimeout(() => this.stop(), RECONNECT_MS).unref();
+    }
+  }
+}
+
+async function readResourceVersion(
+  { client, kind, selection }: WatchTarget,
+  signal: AbortSignal,
+): Promise<string> {
+  const query = new URLSearchParams({ ...selectionQuery(selection), limit: "1" });
+  const path = `${resourcePath(kind, selection)}?${query.toString()}`;
+  const answer = await client.send({ method: "GET", path, accept: NAMES_ONLY, signal });
+  if (answer.status === 200) return textAt(answer.body, "metadata", "resourceVersion") ?? "";
+  throw translateRefusal(answer, { what: describeSelection(selection), isSecret: false });
+}

@@ -1,0 +1,147 @@
+import { ClusterError } from "../../../core/base/errors.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../core/object/json.ts";
+import { idOf, resourceVersionOf } from "../../../core/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
+import type { Selection } from "../../../ports/cluster-port.ts";
+import type { DiscoveredKind } from "../discovery/documents.ts";
+import { translateRefusal } from "../http/api-errors.ts";
+import type { HttpClient } from "../http/client.ts";
+import { JsonLines } from "../http/json-lines.ts";
+import type { ApiAnswer } from "../http/transport.ts";
+import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
+
+export const WATCH_TIMES = {
+  /** How long a watch lasts, less up to a tenth of jitter. */
+  watchSeconds: 290,
+  /** Bookmarks come every minute, so a watch that is silent for this long is dead. */
+  idleMs: 75_000,
+  /** A watch that ends sooner counts as a failure, which prevents a tight loop. */
+  shortWatchMs: 1_000,
+  backOffMs: 200,
+  backOffMsMax: 30_000,
+  /** A CRD may be installed at any moment, so a missing kind is retried sooner. */
+  notServedMsMax: 5_000,
+};
+
+/** A cache that has had no watch for this long no longer counts as synced. */
+export const RECONNECT_MS = 10_000;
+
+export type WatchTimes = Readonly<typeof WATCH_TIMES>;
+
+export interface WatchEvent {
+  readonly type: string;
+  readonly key: ObjectKey;
+  readonly object: JsonObject;
+  readonly resourceVersion: string;
+}
+
+export interface WatchTarget {
+  readonly client: HttpClient;
+  readonly kind: DiscoveredKind;
+  readonly selection: Selection;
+  readonly times: WatchTimes;
+}
+
+export interface WatchListener {
+  readonly onOpen: () => void;
+  readonly onEvent: (event: WatchEvent) => void;
+}
+
+/**
+ * The events that follow one list, over as many watch requests as can resume each other.
+ *
+ * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
+ */
+export class WatchStream {
+  readonly #target: WatchTarget;
+  #resourceVersion: string;
+  #heardAtMs = Date.now();
+  #isExpired = false;
+
+  constructor(target: WatchTarget, resourceVersion: string) {
+    this.#target = target;
+    this.#resourceVersion = resourceVersion;
+  }
+
+  get resourceVersion(): string {
+    return this.#resourceVersion;
+  }
+
+  /**
+   * False after a 410, an outage or a long silence. A rebuilt or restored cluster accepts a watch from a resource
+   * version that it has not reached, and then sends nothing.
+   */
+  get canResume(): boolean {
+    // undici's idle timer is coarse, and may fire slightly early.
+    return !this.#isExpired && Date.now() - this.#heardAtMs < this.#target.times.idleMs * 0.9;
+  }
+
+  /** Runs one watch request to its end. @throws {ClusterError} */
+  async watch({ onOpen, onEvent }: WatchListener, signal: AbortSignal): Promise<void> {
+    const { client, times } = this.#target;
+    const stream = await client
+      .open({ path: this.#path(), idleMs: times.idleMs, signal })
+      .catch((error: unknown) => {
+        this.#isExpired = true;
+        throw error;
+      });
+    if (stream.kind === "refused") return this.#fail(stream.answer);
+    onOpen();
+    const lines = new JsonLines();
+    for await (const chunk of stream.chunks) {
+      this.#heardAtMs = Date.now();
+      for (const line of lines.push(chunk)) {
+        signal.throwIfAborted();
+        const event = this.#parse(line);
+        if (event.type === "ERROR") return this.#fail(answerOf(event.object));
+        this.#resourceVersion = event.resourceVersion;
+        onEvent(event);
+      }
+    }
+  }
+
+  #path(): string {
+    const { kind, selection, times } = this.#target;
+    const query = new URLSearchParams({
+      ...selectionQuery(selection),
+      watch: "true",
+      allowWatchBookmarks: "true",
+      timeoutSeconds: String(Math.ceil(times.watchSeconds * (1 - Math.random() / 10))),
+      resourceVersion: this.#resourceVersion,
+    });
+    return `${resourcePath(kind, { namespace: selection.namespace })}?${query.toString()}`;
+  }
+
+  #parse(line: unknown): WatchEvent {
+    const event = isJsonObject(line) ? line : {};
+    const [type, object] = [textAt(event, "type"), objectAt(event, "object")];
+    if (type === undefined || object === undefined) {
+      throw new ClusterError(
+        "unreachable",
+        `${describeSelection(this.#target.selection)}: the watch sent an invalid event`,
+      );
+    }
+    const resourceVersion = resourceVersionOf(object) || this.#resourceVersion;
+    return { type, key: objectKey(idOf(object)), object, resourceVersion };
+  }
+
+  #fail(answer: ApiAnswer): void {
+    this.#isExpired = answer.status !== 429;
+    if (answer.status === 410) return;
+    throw translateRefusal(answer, {
+      what: describeSelection(this.#target.selection),
+      isSecret: false,
+    });
+  }
+}
+
+function answerOf(status: JsonObject): ApiAnswer {
+  const retryAfterMs = (numberAt(status, "details", "retryAfterSeconds") ?? 0) * 1_000 || undefined;
+  return { status: numberAt(status, "code") ?? 500, body: status, retryAfterMs };
+}

@@ -1,0 +1,104 @@
+import type { ServerResponse } from "node:http";
+import { expect, onTestFinished, test } from "vitest";
+import { InformerPool } from "../../src/adapters/kubernetes/watch/informer-pool.ts";
+import { CONFIG_MAPS, namesIn } from "../support/cluster/config-maps.ts";
+import { sendJson, startScriptedApi } from "../support/network/scripted-api.ts";
+import { eventually } from "../support/runner/eventually.ts";
+import { SILENT_LOG } from "../support/time/system-ports.ts";
+
+const PART_OF = "applyset.kubernetes.io/part-of";
+const KIND = {
+  group: "",
+  version: "v1",
+  kind: "ConfigMap",
+  plural: "configmaps",
+  isNamespaced: true,
+  mayHoldMembers: true,
+  hasStatusSubresource: false,
+};
+
+/** Six stacks on a server whose lists are empty. */
+async function startStacks({ isWideForbidden = false } = {}) {
+  const server = {
+    version: "10",
+    watches: [] as ServerResponse[],
+    beforeList: async (): Promise<unknown> => undefined,
+  };
+  const { client } = await startScriptedApi((request, response) => {
+    if (isWideForbidden && !request.url?.includes("%3D"))
+      sendJson(response, { status: 403, body: {} });
+    else if (request.url?.includes("watch=true")) {
+      response.flushHeaders();
+      server.watches.push(response);
+    } else {
+      void server
+        .beforeList()
+        .then(() =>
+          sendJson(response, {
+            body: { metadata: { resourceVersion: server.version }, items: [] },
+          }),
+        );
+    }
+  });
+  const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });
+  onTestFinished(() => pool.stop());
+  function follow(set: string) {
+    return pool.follow({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${set}` }, () => {});
+  }
+  function add(set: string, name: string, resourceVersion: string): void {
+    const object = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name, resourceVersion, labels: { [PART_OF]: set } },
+    };
+    server.watches.at(-1)?.write(`${JSON.stringify({ type: "ADDED", object })}\n`);
+  }
+  const stacks = ["a", "b", "c", "d", "e", "f"].map(follow);
+  async function allAt(version: string): Promise<void> {
+    await eventually(`all are at ${version}`, () =>
+      stacks.every((each) => each.state().resourceVersion === version),
+    );
+  }
+  await allAt("10");
+  return { server, stacks, follow, add, allAt };
+}
+
+test("a stack that joins gets the events that are newer than its list, and no older ones", async () => {
+  const { server, follow, add, allAt } = await startStacks();
+  server.version = "12";
+  server.beforeList = async () => {
+    add("late", "older", "11");
+    add("late", "newer", "13");
+    await allAt("13");
+  };
+  const late = follow("late");
+  await eventually("synced", () => late.state().kind === "synced");
+  expect([namesIn(late), server.watches.length]).toEqual([["newer"], 1]);
+});
+
+test("when one stack's list shows a rebuilt cluster, all stacks list again", async () => {
+  const { server, stacks, add, allAt } = await startStacks();
+  add("b", "lost", "11");
+  await allAt("11");
+  server.version = "3";
+  stacks[0].relist();
+  await allAt("3");
+  add("b", "new", "4");
+  await eventually("the new watch delivers", () => stacks[1].state().resourceVersion === "4");
+  expect(namesIn(stacks[1])).toEqual(["new"]);
+});
+
+test("stacks watch separately if the wide watch is forbidden", async () => {
+  const { server } = await startStacks({ isWideForbidden: true });
+  await expect.poll(() => server.watches.length, { timeout: 10_000 }).toBe(6);
+});
+
+test("equal selections share one cache, which outlives the first to stop", async () => {
+  const { stacks, follow, add, allAt } = await startStacks();
+  const twin = follow("a");
+  expect(twin.state().objects).toBe(stacks[0].state().objects);
+  stacks[0].stop();
+  add("a", "x", "11");
+  await allAt("11");
+  expect(namesIn(twin)).toEqual(["x"]);
+});
