@@ -25,6 +25,7 @@ import { openLogOutlet } from "./adapters/log/open-log-outlet.ts";
 import { createMetrics } from "./adapters/metrics/create-metrics.ts";
 import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
+import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import { openStack, type Stack } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
 import type { Command } from "./cli/arguments/command.ts";
@@ -82,6 +83,7 @@ export async function main(
   command: Exclude<Command, { readonly text: string }>,
   version: string,
 ): Promise<number> {
+  reduceMemoryUse(process.versions.node);
   listenForDefects();
   process.once("exit", abandonRenders);
   // An agent that is told to end has done its work; a command that is broken off has not.

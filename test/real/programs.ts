@@ -26,6 +26,8 @@ const PROGRAMS = {
   "kube-controller-manager": KUBERNETES,
   "kube-scheduler": KUBERNETES,
   gitea: { conda: "gitea=1.25.5" },
+  "node-oldest": { file: "node", conda: "nodejs=20.19.6" },
+  "node-lts": { file: "node", conda: "nodejs=26.10.0" },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },

@@ -34,7 +34,11 @@ export async function auditSince(
   mark: number,
   filter: AuditFilter = {},
 ): Promise<readonly AuditEntry[]> {
-  const entries = await readAuditFile(realCluster().auditLog, mark);
+  const entries = await readAuditFile(
+    realCluster().auditLog,
+    mark,
+    filter.user ?? filter.namespace,
+  );
   return entries.filter((entry) => isWanted(entry, filter));
 }
 

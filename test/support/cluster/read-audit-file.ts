@@ -35,11 +35,19 @@ export interface AuditEntry {
 /**
  * The requests in the API server's audit log from a byte on, in the order of their answers. The line in which that byte stands was
  * begun before it; the last one may be half written: nobody has seen its answer.
+ * @param mention Lines without this text are skipped unparsed. Most of the log belongs to other tests.
  */
-export async function readAuditFile(path: string, from: number): Promise<readonly AuditEntry[]> {
+export async function readAuditFile(
+  path: string,
+  from: number,
+  mention = "",
+): Promise<readonly AuditEntry[]> {
   const start = Math.max(from - 1, 0);
   const lines = (await textOf(createReadStream(path, { start }))).split("\n");
-  return lines.slice(from === 0 ? 0 : 1, -1).flatMap((line) => parseEntry(line) ?? []);
+  return lines
+    .slice(from === 0 ? 0 : 1, -1)
+    .filter((line) => line.includes(mention))
+    .flatMap((line) => parseEntry(line) ?? []);
 }
 
 function parseEntry(line: string): AuditEntry | undefined {

@@ -52,12 +52,17 @@ export async function makeNamespace(name: string): Promise<void> {
   await eventually(`${name} has its service account`, async () => admin().find(account));
 }
 
+/** The users that this process knows to be taken. Without it, each test would try all earlier ones again. */
+const taken = new Set<string>();
+
 /** Takes an identity that no other test has or will have: an administrator, or one without any right. */
 export async function takeUser(
   { isAdmin }: { readonly isAdmin: boolean } = { isAdmin: true },
 ): Promise<TestUser> {
   const { folder, spareUsers, url, ca } = realCluster();
   for (const user of spareUsers.filter((each) => each.isAdmin === isAdmin)) {
+    if (taken.has(user.name)) continue;
+    taken.add(user.name);
     if (await isFree(folder, user)) {
       const path = join(folder, `${user.name}.kubeconfig`);
       const kubeconfig = await writeKubeconfig(path, { url, ca, token: user.token });

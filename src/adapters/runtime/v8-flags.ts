@@ -1,0 +1,20 @@
+import { setFlagsFromString } from "node:v8";
+
+/** V8 prints an error for a flag that it has dropped, so later versions keep their defaults. */
+const NEWEST_TESTED_NODE = 26;
+
+const FLAGS = [
+  // By default, the heap grows to four times the live data before it is collected.
+  "--heap-growing-percent=40",
+  // Optimizing undici's WebAssembly HTTP parser takes about 20 MiB, for no measurable gain.
+  "--no-wasm-tier-up",
+  "--no-wasm-dynamic-tiering",
+];
+
+/**
+ * Trades a little CPU for less resident memory. Call it after the imports: once a flag changes, Node can no longer use the
+ * precompiled code of its own modules.
+ */
+export function reduceMemoryUse(nodeVersion: string): void {
+  if (Number.parseInt(nodeVersion, 10) <= NEWEST_TESTED_NODE) setFlagsFromString(FLAGS.join(" "));
+}
