@@ -3,8 +3,8 @@ import type { Variables } from "../../inputs/variables/substitution.ts";
 import { isJsonList } from "../../object/json.ts";
 import { explainUnreadDocument, isWholeObject, LFS_POINTER } from "../files/unread-input.ts";
 import type { LeftOut, Lint, ParsedFile, SourceFile } from "../manifest.ts";
+import { parseManifestYaml } from "../yaml/common-subset.ts";
 import type { TextPlace, YamlDocument, YamlProblem } from "../yaml/document.ts";
-import { parseYaml } from "../yaml/parser.ts";
 import { isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
 /** Length of a text without any key of an object that is read all the same, to tell slips and why it does not parse. */
@@ -53,7 +53,7 @@ function* readDocuments(
 ): Generator<void, readonly DocumentReading[]> {
   const readings: DocumentReading[] = [];
   let count = 0;
-  for (const document of parseYaml(file.text)) {
+  for (const document of parseManifestYaml(file.text)) {
     const reading = readDocument(document, { file, isMentioned }, variables);
     readings.push(reading);
     count += reading.problems.length;

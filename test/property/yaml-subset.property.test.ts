@@ -1,0 +1,88 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { stringify } from "yaml";
+import { parseManifestYaml } from "../../src/core/manifest/yaml/common-subset.ts";
+import type { YamlDocument } from "../../src/core/manifest/yaml/document.ts";
+import { parseYaml } from "../../src/core/manifest/yaml/parser.ts";
+import { runs } from "../support/runner/property-runs.ts";
+
+const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c __proto__".split(
+  " ",
+);
+const MARKS = [
+  ...` \n\t\r:-#"'\\[]{},|>&*!%?@\u00A0\u2028\uFEFFé`,
+  ...[": ", "- ", " #", "  ", "\n  ", "\n\n", "\n# c\n", "\n   # c\n", "---", "\n---\n", "\n...\n"],
+  ...["|-", "|+", "<<: ", "a: ", "''", "\\n", ".inf", "9007199254740993"],
+];
+
+const word = fc.constantFrom(...WORDS);
+const mark = fc.constantFrom(...MARKS);
+const phrase = fc
+  .array(
+    fc.oneof(
+      { arbitrary: word, weight: 8 },
+      { arbitrary: fc.constantFrom(" ", " ", "\n"), weight: 6 },
+      mark,
+    ),
+  )
+  .map((parts) => parts.join(""));
+const { map } = fc.letrec((tie) => ({
+  map: fc.dictionary(word, tie("value"), { minKeys: 1, maxKeys: 3 }),
+  value: fc.oneof(
+    { maxDepth: 3 },
+    word,
+    phrase,
+    fc.constantFrom(null, true, 7),
+    tie("map"),
+    fc.array(tie("value"), { maxLength: 3 }),
+  ),
+}));
+const style = fc.record({
+  indent: fc.integer({ min: 1, max: 4 }),
+  indentSeq: fc.boolean(),
+  singleQuote: fc.boolean(),
+  lineWidth: fc.constantFrom(0, 16),
+  minContentWidth: fc.constant(0),
+  blockQuote: fc.constant("literal" as const),
+});
+const documentText = fc.oneof(
+  {
+    arbitrary: fc.tuple(map, style).map(([value, options]) => stringify(value, options)),
+    weight: 3,
+  },
+  map.map((value) => `a: ${stringify(value, { collectionStyle: "flow", lineWidth: 0 })}`),
+);
+const typo = fc.tuple(fc.noBias(fc.nat()), fc.nat(2), fc.oneof(mark, fc.constantFrom("", " ")));
+
+function summarize(documents: Iterable<YamlDocument>): unknown {
+  const all = [...documents];
+  // The full parser may attach a syntax error to the document before it. Either way the file is rejected.
+  if (all.some(({ isBroken }) => isBroken)) return "syntax error";
+  return all
+    .filter(({ value, problems }) => value !== null || problems.length > 0)
+    .map(({ value, placeOf, ...rest }) => ({
+      ...rest,
+      json: JSON.stringify(value),
+      places: [placeOf([]), ...Object.keys(value ?? {}).map((key) => placeOf([key, 0]))],
+    }));
+}
+
+it("agrees with the full parser on values, places and validity, with or without typos", () => {
+  fc.assert(
+    fc.property(
+      fc.array(documentText, { minLength: 1, maxLength: 3 }),
+      fc.array(typo, { maxLength: 3 }),
+      (documents, typos) => {
+        let text = documents.join("---\n");
+        for (const [position, deleted, inserted] of typos) {
+          const at = position % (text.length + 1);
+          text = text.slice(0, at) + inserted + text.slice(at + deleted);
+        }
+        expect(summarize(parseManifestYaml(text)), JSON.stringify(text)).toEqual(
+          summarize(parseYaml(text)),
+        );
+      },
+    ),
+    runs(2_000),
+  );
+});
