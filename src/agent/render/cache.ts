@@ -1,7 +1,6 @@
 import { LRUCache } from "lru-cache";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 
-const PATHS_MAX = 60_000;
 /** In characters of rendered text. Parsed objects live as long as their text and take several times as much. */
 const TOTAL_SIZE_MAX = 96 * 2 ** 20;
 const PATH_SIZE_MAX = 4 * 2 ** 20;
@@ -9,35 +8,57 @@ const PATH_SIZE_MAX = 4 * 2 ** 20;
 const VERSIONS_MIN = 2;
 const VERSIONS_MAX = 20;
 
-interface Version {
+/** Counted for each path, so that the total size also bounds their number. */
+const PATH_OVERHEAD = 256;
+
+interface Version<Value> {
   readonly key: string;
-  readonly files: readonly RenderedFile[];
+  readonly value: Value;
+  readonly size: number;
 }
 
-/** The recently used outputs of each file or build. */
-export class RenderCache {
-  readonly #byPath = new LRUCache<string, readonly Version[]>({
-    max: PATHS_MAX,
+/** The recently used versions of each file or build. */
+export class VersionCache<Value> {
+  readonly #sizeOf: (value: Value) => number;
+  readonly #byPath = new LRUCache<string, readonly Version<Value>[]>({
     maxSize: TOTAL_SIZE_MAX,
-    sizeCalculation: sizeOf,
+    sizeCalculation: totalSize,
   });
 
-  async get(
-    path: string,
-    key: string,
-    render: () => Promise<readonly RenderedFile[]>,
-  ): Promise<readonly RenderedFile[]> {
+  constructor(sizeOf: (value: Value) => number) {
+    this.#sizeOf = sizeOf;
+  }
+
+  find(path: string, key: string): Value | undefined {
     const known = this.#byPath.get(path) ?? [];
-    const version = known.find((each) => each.key === key) ?? { key, files: await render() };
-    if (version === known[0]) return version.files;
+    const version = known.find((each) => each.key === key);
+    if (version !== undefined && version !== known[0]) this.set(path, key, version.value);
+    return version?.value;
+  }
+
+  set(path: string, key: string, value: Value): Value {
     const others = (this.#byPath.get(path) ?? []).filter((each) => each.key !== key);
-    const kept = [version, ...others].slice(0, VERSIONS_MAX);
-    while (kept.length > VERSIONS_MIN && sizeOf(kept) > PATH_SIZE_MAX) kept.pop();
+    const kept = [{ key, value, size: this.#sizeOf(value) }, ...others].slice(0, VERSIONS_MAX);
+    while (kept.length > VERSIONS_MIN && totalSize(kept) > PATH_SIZE_MAX) kept.pop();
     this.#byPath.set(path, kept);
-    return version.files;
+    return value;
+  }
+
+  async get(path: string, key: string, load: () => Promise<Value>): Promise<Value> {
+    return this.find(path, key) ?? this.set(path, key, await load());
+  }
+
+  delete(path: string): void {
+    this.#byPath.delete(path);
   }
 }
 
-function sizeOf(versions: readonly Version[]): number {
-  return versions.flatMap(({ files }) => files).reduce((sum, { text }) => sum + text.length, 1);
+export class RenderCache extends VersionCache<readonly RenderedFile[]> {
+  constructor() {
+    super((files) => files.reduce((sum, { text }) => sum + text.length, 0));
+  }
+}
+
+function totalSize(versions: readonly Version<unknown>[]): number {
+  return versions.reduce((sum, { size }) => sum + size, PATH_OVERHEAD);
 }

@@ -21,7 +21,7 @@ export interface RenderOptions extends Pick<RenderContext, "helm" | "capabilitie
   readonly now: () => number;
 }
 
-interface Outputs {
+export interface Outputs {
   readonly files: readonly RenderedFile[];
   readonly problems: readonly Problem[];
   /** When to try again, if a problem may go away without a new commit. */

@@ -11,7 +11,7 @@ export async function parseRendered(
   cache: SourceCache,
   stackVariables: Variables | undefined,
 ): Promise<ParsedFile> {
-  const variables = /\$[${]/.test(file.text) ? stackVariables : undefined;
+  const variables = mayUseVariables(file.text) ? stackVariables : undefined;
   const known = cache.parsed.get(file);
   if (known !== undefined && known.variables === variables) return known.result;
   const { secondText } = file;
@@ -24,6 +24,10 @@ export async function parseRendered(
   const result = file.isBuilt === true ? asBuilt(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
   return result;
+}
+
+export function mayUseVariables(text: string): boolean {
+  return /\$[${]/.test(text);
 }
 
 function asBuilt(parsed: ParsedFile): ParsedFile {

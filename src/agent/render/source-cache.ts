@@ -3,7 +3,8 @@ import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
 import { Backoff } from "./backoff.ts";
-import { RenderCache } from "./cache.ts";
+import { RenderCache, VersionCache } from "./cache.ts";
+import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
 
@@ -14,6 +15,9 @@ export interface SourceCache {
     RenderedFile,
     { readonly variables: Variables | undefined; readonly result: ParsedFile }
   >;
+  /** Plain files without variables, by path and blob id. */
+  readonly blobs: VersionCache<{ readonly parsed: ParsedFile; readonly textLength: number }>;
+  readonly builder: DesiredStateBuilder;
   readonly backoff: Backoff;
   /** What files that no renderer reads were found to be, by path and blob id. */
   readonly unread: LRUCache<string, readonly LeftOut[]>;
@@ -24,6 +28,9 @@ export function openSourceCache(): SourceCache {
     renders: new RenderCache(),
     parsed: new WeakMap(),
     backoff: new Backoff(),
-    unread: new LRUCache({ max: FILES_MAX }),
+    blobs: new VersionCache(({ textLength }) => textLength),
+    builder: new DesiredStateBuilder(),
+    // `max` would allocate room for all entries in advance, for every stack.
+    unread: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
   };
 }

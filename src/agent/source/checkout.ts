@@ -1,51 +1,25 @@
 import type { Parsed, Problem } from "../../core/base/problem.ts";
-import type { Association } from "../../core/graph/associations/catalogue.ts";
-import type { VersionPaths } from "../../core/graph/declared-version.ts";
-import { buildGraph } from "../../core/graph/graph.ts";
-import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
+import type { Graph } from "../../core/graph/model/edge.ts";
+import type { Digests } from "../../core/inputs/render-digest.ts";
 import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import { findNamedFileProblems } from "../../core/manifest/files/unread-input.ts";
-import type {
-  FileContent,
-  LeftOut,
-  Lint,
-  Manifest,
-  ParsedFile,
-  ScopeOf,
-  WrittenManifest,
-} from "../../core/manifest/manifest.ts";
-import { assembleManifests } from "../../core/manifest/parsing/assembly.ts";
-import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
+import type { LeftOut, Lint, Manifest, WrittenManifest } from "../../core/manifest/manifest.ts";
+import { kindKey, parseKind } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import type { PodTemplates } from "../../core/references/pod-specs.ts";
-import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import { selectSource } from "../render/files.ts";
-import { type RenderOptions, renderFiles } from "../render/outputs.ts";
-import { parseRendered } from "../render/parsing.ts";
+import { type Content, type ContentOptions, readContent } from "../render/content.ts";
+import type { BuildOptions } from "../render/desired-state.ts";
 
 /** Problems told of one revision; a person mends the first ones first. */
 const PROBLEMS_MAX = 200;
 
-export interface CheckOutOptions extends RenderOptions {
-  /** The stack's folder; `.` for the repository's root. */
-  readonly path: string;
-  readonly reportsPath: string;
-  readonly associations: readonly Association[];
-  /** Where kinds say their version. */
-  readonly versionPaths: VersionPaths;
-  /** Where custom kinds have a pod template. */
-  readonly templates?: PodTemplates;
-  readonly ownObjects: ReadonlySet<ObjectKey>;
+export interface CheckOutOptions extends ContentOptions, BuildOptions {
   /** Or why they cannot be read. */
   readonly variables?: Parsed<Variables | undefined>;
   /** Absent when the result will not be applied. */
   readonly digests?: (needsKey: boolean) => Promise<Digests>;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
-  /** What the cluster knows of the kinds that the revision uses. */
-  readonly findScopes: (written: readonly WrittenManifest[]) => Promise<ScopeOf>;
 }
 
 export interface CheckedOut {
@@ -82,113 +56,82 @@ export interface GroupKind {
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {
   if (options.variables?.ok === false) return { ...options.variables, leftOut: [] };
   const variables = options.variables?.value;
-  const markers = options.renderers.flatMap((renderer) => renderer.markers);
-  const selected = await selectSource(commit, { ...options, markers });
-  const rendered = await renderFiles(commit, [...selected.plain, ...selected.builds], options);
-  const parsed: ParsedFile[] = [];
-  for (const file of rendered.files) {
-    parsed.push(await parseRendered(file, options.cache, variables));
-  }
-  const content = joinContent(parsed);
-  // A broken symlink in a chart is found by both the selection and the renderer.
-  const reported = new Set(rendered.problems.map(({ where }) => where));
-  const result = await assemble(
-    commit,
-    {
-      ...content,
-      leftOut: [...selected.unread, ...content.leftOut],
-      problems: [
-        ...selected.problems.filter(({ where }) => !reported.has(where)),
-        ...rendered.problems,
-        ...content.problems,
-        ...findNamedFileProblems(options.path, content.leftOut),
-      ],
-    },
-    options,
-  );
-  const secrets = withoutIdentities(secretsOf(rendered.files, variables), content.manifests);
+  const { builder } = options.cache;
+  const content = await readContent(commit, options, variables);
+  const { leftOut, retryAtMs } = content;
+  const assembled = await builder.assemble(content.objects, options);
+  const { assembly, samples, scopeOf } = assembled;
+  const isPartial = content.problems.length > 0;
+  const graph = builder.graph(assembled, options, isPartial);
+  const secrets = secretsOf(content, variables);
   options.onSecrets?.(secrets);
   const mask = new SecretValues(secrets);
-  if (!result.ok) return mask.maskMessages({ ...result, retryAtMs: rendered.retryAtMs });
-  const { desired, ...remarks } = result.value;
-  const refused = new Map(mask.maskMessages([...desired.graph.refused]));
-  const manifests = await withDigests(desired.manifests, options);
-  return {
-    ok: true,
-    value: {
-      ...mask.maskMessages(remarks),
-      desired: { ...desired, manifests, graph: { ...desired.graph, refused } },
-    },
-  };
+  if (!assembly.ok || isPartial) {
+    const problems = [
+      ...content.problems,
+      ...(assembly.ok ? [] : assembly.problems),
+      ...[...graph.refused.values()].flat(),
+    ].slice(0, PROBLEMS_MAX);
+    return mask.maskMessages({ ok: false, problems, leftOut, retryAtMs });
+  }
+  const { skipped } = assembly.value;
+  const manifests = await withDigests(assembly.value.manifests, options);
+  const lints = [
+    ...manifests.filter(({ rendering }) => rendering !== undefined).flatMap(describeGenerated),
+    ...content.lints,
+    ...assembly.value.lints,
+    ...graph.lints,
+  ];
+  const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
+  const desired = { revision: commit, manifests, graph: maskGraph(graph, mask), skipped };
+  return { ok: true, value: { ...mask.maskMessages({ lints, leftOut }), unknownKinds, desired } };
 }
 
-function secretsOf(
-  files: readonly RenderedFile[],
-  variables: Variables | undefined,
-): readonly string[] {
+/**
+ * The manifests of an earlier commit, sorted by key; none if it has errors. Unlike `checkOut`, this builds no graph, and
+ * the next commit is still built from the active one.
+ */
+export async function readManifests(
+  commit: string,
+  options: CheckOutOptions,
+): Promise<readonly Manifest[]> {
+  if (options.variables?.ok === false) return [];
+  const variables = options.variables?.value;
+  const content = await readContent(commit, options, variables);
+  options.onSecrets?.(secretsOf(content, variables));
+  if (content.problems.length > 0) return [];
+  const { assembly } = await options.cache.builder.assemble(content.objects, options);
+  return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
+}
+
+function maskGraph(graph: Graph, mask: SecretValues): Graph {
+  const refused = [...graph.refused];
+  const masked = mask.maskMessages(refused);
+  return JSON.stringify(masked) === JSON.stringify(refused)
+    ? graph
+    : { ...graph, refused: new Map(masked) };
+}
+
+function secretsOf(content: Content, variables: Variables | undefined): readonly string[] {
   const fromVariables =
     variables?.secretNames.flatMap((name) => variables.values[name] ?? []) ?? [];
-  return [...new Set([...files.flatMap(({ secrets = [] }) => secrets), ...fromVariables])];
+  const secrets = [...new Set([...content.decryptedValues, ...fromVariables])];
+  return secrets.length === 0 ? secrets : withoutIdentities(secrets, content.objects.flat());
 }
 
 async function withDigests(
   manifests: readonly Manifest[],
   options: CheckOutOptions,
 ): Promise<readonly Manifest[]> {
+  const rendered = manifests.filter(({ rendering }) => rendering !== undefined);
+  if (rendered.length === 0) return manifests;
   const digests = await options.digests?.(
-    manifests.some(({ rendering }) => rendering?.isSensitive === true),
+    rendered.some(({ rendering }) => rendering?.isSensitive === true),
   );
-  return digests === undefined ? manifests : manifests.map((each) => withDigest(each, digests));
-}
-
-/** With problems, what can be read is still looked through, so that nobody has to come back for the next ones. */
-async function assemble(
-  commit: string,
-  content: JoinedContent,
-  options: CheckOutOptions,
-): Promise<CheckOut> {
-  const { manifests: written, leftOut } = content;
-  const { findScopes, defaultNamespace, ownObjects } = options;
-  const scopeOf = await findScopes(written);
-  const assembled = assembleManifests(written, { defaultNamespace, scopeOf, ownObjects });
-  const manifests = assembled.ok ? assembled.value.manifests : assembled.rest;
-  const isPartial = content.problems.length > 0;
-  const graph = buildGraph({ ...options, manifests, scopeOf, isPartial });
-  if (!assembled.ok || isPartial) {
-    const problems = [
-      ...content.problems,
-      ...(assembled.ok ? [] : assembled.problems),
-      ...[...graph.refused.values()].flat(),
-    ];
-    return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), leftOut };
-  }
-  const lints = [
-    ...manifests.flatMap(describeGenerated),
-    ...content.lints,
-    ...assembled.value.lints,
-    ...graph.lints,
-  ];
-  const unknownKinds = kindsOf(written).filter((kind) => scopeOf(kind) === undefined);
-  const desired = { revision: commit, manifests, graph, skipped: assembled.value.skipped };
-  return { ok: true, value: { desired, lints, leftOut, unknownKinds } };
+  return digests === undefined ? manifests : options.cache.builder.withDigests(manifests, digests);
 }
 
 /** The distinct kinds of manifests, for asking the cluster once for each. */
 export function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
-  return [...new Map(written.map(({ id }) => [kindKey(id), id] as const)).values()];
-}
-
-/** What the files say together, with what is wrong in them. */
-interface JoinedContent extends FileContent {
-  readonly problems: readonly Problem[];
-}
-
-function joinContent(files: readonly ParsedFile[]): JoinedContent {
-  const contents = files.flatMap((each) => (each.ok ? [each.value] : []));
-  return {
-    problems: files.flatMap((each) => (each.ok ? [] : each.problems)),
-    manifests: files.flatMap((each) => (each.ok ? each.value.manifests : each.rest)),
-    lints: contents.flatMap((each) => each.lints),
-    leftOut: contents.flatMap((each) => each.leftOut),
-  };
+  return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
 }

@@ -56,10 +56,11 @@ export function withoutIdentities(
   manifests: readonly WrittenManifest[],
 ): readonly string[] {
   if (secrets.length === 0) return secrets;
-  const identities = new Set(
-    manifests.flatMap(({ id, apiVersion }) => [apiVersion, id.kind, id.namespace, id.name]),
-  );
-  return secrets.filter((secret) => !identities.has(secret));
+  const rest = new Set(secrets);
+  for (const { id, apiVersion } of manifests) {
+    for (const identity of [apiVersion, id.kind, id.namespace, id.name]) rest.delete(identity);
+  }
+  return [...rest];
 }
 
 /** The second render's object for each of the first; `undefined` when they differ in more than the names of tasks. */

@@ -63,7 +63,8 @@ export class CommitReader {
   }
 }
 
-const CACHED_BYTES_MAX = 64 * 1024 * 1024;
+/** Parsed files are cached elsewhere. This is for the files that charts and kustomizations read at every commit. */
+const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Reads blobs, the recent ones from memory. */
 class BlobReader {

@@ -14,6 +14,7 @@ const CACHED_LISTS_MAX = 4;
 
 interface Named {
   readonly name: string;
+  readonly storedName?: string;
   readonly kind: TreeEntry["kind"] | "folder";
   readonly oid: string;
 }
@@ -33,6 +34,12 @@ export class TreeReader {
     sizeCalculation: (entries) => entries.length + 1,
   });
   readonly #lists = new LRUCache<string, readonly TreeEntry[]>({ max: CACHED_LISTS_MAX });
+
+  /** The tree last read at each path. A new version shares its unchanged entries, which saves their checks and memory. */
+  readonly #latest = new LRUCache<string, string>({
+    maxSize: FOLDERS_MAX,
+    sizeCalculation: () => 1,
+  });
 
   constructor(store: ObjectStore) {
     this.#store = store;
@@ -93,10 +100,26 @@ export class TreeReader {
     if (known !== undefined) return known;
     const stored = parseGitTree(await this.#store.read(folder.oid, "tree"));
     if (stored === undefined) throw new DamagedStoreError(`tree ${folder.oid} does not parse`);
-    const entries = stored.map((entry) => nameEntry(entry, folder.prefix));
+    const previous = this.#folders.peek(this.#latest.get(folder.prefix) ?? "") ?? [];
+    const entries = stored.map(
+      (entry, index) =>
+        // Entries after an added or removed file are found by counting from the end.
+        ifSame(previous[index], entry) ??
+        ifSame(previous.at(index - stored.length), entry) ??
+        nameEntry(entry, folder.prefix),
+    );
+    this.#latest.set(folder.prefix, folder.oid);
     this.#folders.set(folder.oid, entries);
     return entries;
   }
+}
+
+function ifSame(known: Named | undefined, entry: StoredEntry): Named | undefined {
+  const isSame =
+    known?.oid === entry.oid &&
+    known.storedName === entry.name &&
+    known.kind === kindOf(entry, known.name);
+  return isSame ? known : undefined;
 }
 
 function nameEntry(entry: StoredEntry, prefix: string): Named {
@@ -109,7 +132,7 @@ function nameEntry(entry: StoredEntry, prefix: string): Named {
       `${prefix}${name}: the file name is not UTF-8 or is forbidden by Git; rename it`,
     );
   }
-  return { name, kind: kindOf(entry, `${prefix}${name}`), oid: entry.oid };
+  return { name, storedName: entry.name, kind: kindOf(entry, `${prefix}${name}`), oid: entry.oid };
 }
 
 function kindOf(entry: StoredEntry, path: string): Named["kind"] {

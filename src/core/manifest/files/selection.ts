@@ -158,11 +158,15 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
     const listed = tree
       .list(folder)
       .filter(({ path }) => reports === "." || !isWithin(path, reports))
-      .map(({ path, kind }) => ({
-        path,
-        kind,
-        shown: folder === "." ? path : shownAs + path.slice(folder.length),
-        target: tree.resolve(path),
+      .map((entry) => ({
+        path: entry.path,
+        kind: entry.kind,
+        shown:
+          folder === "." || folder === shownAs
+            ? entry.path
+            : shownAs + entry.path.slice(folder.length),
+        target:
+          entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
       }));
     for (const each of listed.filter(({ path, kind }) => kind === "file" && isIgnoreFile(path))) {
       ignoreFiles.set(folderOf(each.shown), options.textOf(each.path) ?? "");
@@ -206,11 +210,13 @@ function builtFolders(
   files: readonly { readonly path: string }[],
   options: SelectOptions,
 ): ReadonlySet<string> {
-  return new Set(files.flatMap(({ path }) => (isBuildFile(path, options) ? [folderOf(path)] : [])));
+  return new Set(
+    files.filter(({ path }) => isBuildFile(path, options)).map(({ path }) => folderOf(path)),
+  );
 }
 
 function isInside(path: string, folders: ReadonlySet<string>): boolean {
-  return foldersAbove(path).some((folder) => folders.has(folder));
+  return folders.size > 0 && foldersAbove(path).some((folder) => folders.has(folder));
 }
 
 function isBuildFile(path: string, { markers }: SelectOptions): boolean {

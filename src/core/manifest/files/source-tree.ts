@@ -15,7 +15,8 @@ export class SourceTree {
 
   constructor(entries: readonly TreeEntry[], targetOf: (link: string) => string | undefined) {
     this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
-    this.#folders = new Set([".", ...entries.flatMap(({ path }) => foldersAbove(path))]);
+    const parents = [...new Set(entries.map(({ path }) => folderOf(path)))];
+    this.#folders = new Set([".", ...parents, ...parents.flatMap(foldersAbove)]);
     this.#targetOf = targetOf;
   }
 

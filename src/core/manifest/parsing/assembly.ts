@@ -28,7 +28,7 @@ import {
 const OBJECTS_MAX = 100_000;
 const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
 
-interface AssembleOptions {
+export interface AssembleOptions {
   /** For namespaced objects that name none. */
   readonly defaultNamespace: string;
   /** What the cluster serves; asked last. A kind that nobody knows is taken as namespaced. */
@@ -37,8 +37,12 @@ interface AssembleOptions {
   readonly ownObjects: ReadonlySet<ObjectKey>;
 }
 
+type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
+
 /** The manifests of a revision, sorted by object key, keys unique. */
-interface AssembledManifests {
+export interface AssembledManifests {
+  /** By kind key: the scopes that the revision's CRDs define. */
+  readonly definedScopes: Scopes;
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly manifests: readonly Manifest[];
   readonly lints: readonly Lint[];
@@ -66,7 +70,8 @@ export function assembleManifests(
   if (written.length > OBJECTS_MAX) {
     return { ok: false, problems: [tooMany(written.length)], rest: [] };
   }
-  const scopeOf = scopeWithin(written, options.scopeOf);
+  const definedScopes = findDefinedScopes(written);
+  const scopeOf = scopeWithin(definedScopes, options.scopeOf);
   const placed = written
     .toSorted((a, b) => comparePlaces(a.place, b.place))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
@@ -82,14 +87,14 @@ export function assembleManifests(
     value: {
       manifests: sortedByKey(manifests),
       skipped,
+      definedScopes,
       lints: [...placed, hooks].flatMap(({ lints }) => lints),
     },
   };
 }
 
-/** Kubernetes' own kinds first, then the definitions in the set, then what the cluster says. */
-function scopeWithin(written: readonly WrittenManifest[], ask: ScopeOf): ScopeOf {
-  const defined = new Map(
+function findDefinedScopes(written: readonly WrittenManifest[]): Scopes {
+  return new Map(
     written.flatMap(({ id, body }) => {
       if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
       const group = textAt(body, "spec", "group") ?? "";
@@ -98,6 +103,10 @@ function scopeWithin(written: readonly WrittenManifest[], ask: ScopeOf): ScopeOf
       return [[kindKey({ group, kind }), scope] as const];
     }),
   );
+}
+
+/** Kubernetes' own kinds first, then the definitions in the set, then what the cluster says. */
+export function scopeWithin(defined: Scopes, ask: ScopeOf): ScopeOf {
   return (kind) =>
     CLUSTER_SCOPED_KINDS.has(kindKey(kind)) ? "cluster" : (defined.get(kindKey(kind)) ?? ask(kind));
 }

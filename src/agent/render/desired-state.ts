@@ -1,0 +1,125 @@
+import { isDeepStrictEqual } from "node:util";
+import { buildGraph } from "../../core/graph/graph.ts";
+import type { GraphInput } from "../../core/graph/input.ts";
+import type { Graph } from "../../core/graph/model/edge.ts";
+import { isGraphReusable } from "../../core/graph/reuse.ts";
+import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
+import type { Manifest, ScopeOf, WrittenManifest } from "../../core/manifest/manifest.ts";
+import {
+  type AssembledManifests,
+  type Assembly,
+  assembleManifests,
+} from "../../core/manifest/parsing/assembly.ts";
+import { reassemble, reuseUnchanged } from "../../core/manifest/parsing/reassembly.ts";
+import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
+
+export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
+  readonly defaultNamespace: string;
+  readonly ownObjects: ReadonlySet<ObjectKey>;
+  /** Asks the cluster about the kinds of these objects. */
+  readonly findScopes: (written: readonly WrittenManifest[]) => Promise<ScopeOf>;
+}
+
+/** The objects of one file. An unchanged file gives the same array. */
+type FileObjects = readonly WrittenManifest[];
+
+interface Assembled {
+  readonly assembly: Assembly;
+  readonly files: ReadonlySet<FileObjects>;
+  /** One object of each kind, sorted by kind. */
+  readonly samples: readonly WrittenManifest[];
+  readonly scopeOf: ScopeOf;
+  /** All that the result depends on besides the files. */
+  readonly settings: unknown;
+}
+
+interface Base extends Assembled {
+  readonly value: AssembledManifests;
+  readonly graph: Graph;
+}
+
+/** Builds the manifests and graph of a revision from the last valid one. What did not change keeps its identity. */
+export class DesiredStateBuilder {
+  #base: Base | undefined;
+  readonly #digested = new WeakMap<
+    Manifest,
+    { readonly keyCheck: string; readonly manifest: Manifest }
+  >();
+
+  async assemble(list: readonly FileObjects[], options: BuildOptions): Promise<Assembled> {
+    const base = this.#base;
+    const files = new Set(list);
+    const edited =
+      base && files.size === list.length ? await assembleEdit(base, files, options) : undefined;
+    if (edited !== undefined) return edited;
+    const written = list.flat();
+    const byKind = new Map(written.map((each) => [kindKey(each.id), each]));
+    const samples = [...byKind.keys()].toSorted().flatMap((kind) => byKind.get(kind) ?? []);
+    const context = await readContext(samples, options);
+    const fresh = assembleManifests(written, { ...options, scopeOf: context.scopeOf });
+    const assembly =
+      fresh.ok && base ? { ...fresh, value: reuseUnchanged(base.value, fresh.value) } : fresh;
+    return { ...context, assembly, files };
+  }
+
+  /** A valid, complete revision becomes the base for the next one. */
+  graph(assembled: Assembled, options: BuildOptions, isPartial: boolean): Graph {
+    const { assembly, scopeOf, settings } = assembled;
+    const manifests = assembly.ok ? assembly.value.manifests : assembly.rest;
+    const input = { ...options, manifests, scopeOf, isPartial };
+    if (!assembly.ok || isPartial) return buildGraph(input);
+    const base = this.#base;
+    const graph =
+      base &&
+      isDeepStrictEqual(base.settings, settings) &&
+      isGraphReusable(base.graph, base.value.manifests, input)
+        ? base.graph
+        : buildGraph(input);
+    this.#base = { ...assembled, value: assembly.value, graph };
+    return graph;
+  }
+
+  withDigests(manifests: readonly Manifest[], digests: Digests): readonly Manifest[] {
+    const currentKeyCheck = digests.keyed("");
+    return manifests.map((each) => {
+      if (each.rendering === undefined) return each;
+      const keyCheck = each.rendering.isSensitive ? currentKeyCheck : "";
+      const known = this.#digested.get(each);
+      if (known?.keyCheck === keyCheck) return known.manifest;
+      const manifest = withDigest(each, digests);
+      this.#digested.set(each, { keyCheck, manifest });
+      return manifest;
+    });
+  }
+}
+
+async function assembleEdit(
+  base: Base,
+  files: ReadonlySet<FileObjects>,
+  options: BuildOptions,
+): Promise<Assembled | undefined> {
+  const before = [...base.files].filter((each) => !files.has(each)).flat();
+  const after = [...files].filter((each) => !base.files.has(each)).flat();
+  // An edit is assembled twice, so it saves nothing when it covers most objects, as with a chart.
+  if (before.length !== after.length || after.length > base.value.manifests.length / 2)
+    return undefined;
+  const value = reassemble(base.value, { before, after }, { ...options, scopeOf: base.scopeOf });
+  if (value === undefined) return undefined;
+  const context = await readContext(base.samples, options);
+  if (!isDeepStrictEqual(context.settings, base.settings)) return undefined;
+  return { ...context, assembly: { ok: true, value }, files };
+}
+
+async function readContext(
+  samples: readonly WrittenManifest[],
+  options: BuildOptions,
+): Promise<Pick<Assembled, "samples" | "scopeOf" | "settings">> {
+  const { defaultNamespace, ownObjects, associations, versionPaths, templates } = options;
+  const scopeOf = await options.findScopes(samples);
+  const scopes = samples.map(({ id }) => [kindKey(id), scopeOf(id)]);
+  return {
+    samples,
+    scopeOf,
+    settings: { scopes, defaultNamespace, ownObjects, associations, versionPaths, templates },
+  };
+}

@@ -1,0 +1,49 @@
+import { type Manifest, placeText } from "../manifest/manifest.ts";
+import { valueAt } from "../object/json.ts";
+import { podTemplateOf } from "../object/live-object.ts";
+import { kindKey, objectKey } from "../object/object-id.ts";
+import { type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
+import { declaredVersion } from "./declared-version.ts";
+import type { GraphInput } from "./input.ts";
+import type { Graph } from "./model/edge.ts";
+import { findNeeds } from "./structure/needs.ts";
+
+/** Whether the graph built from the manifests `before` is certain to equal `buildGraph(input)`. Both lists are sorted by key. */
+export function isGraphReusable(
+  graph: Graph,
+  before: readonly Manifest[],
+  input: GraphInput,
+): boolean {
+  if (before.length !== input.manifests.length) return false;
+  const catalogue = resolveCatalogue(input.associations);
+  const linted = new Set(graph.lints.map(({ where }) => where));
+  return input.manifests.every((manifest, index) => {
+    const old = before[index];
+    if (old === manifest) return true;
+    if (old === undefined) return false;
+    // Messages quote places and values.
+    if (graph.refused.has(objectKey(old.id)) || linted.has(placeText(old.place))) return false;
+    return factsOf(old, catalogue, input) === factsOf(manifest, catalogue, input);
+  });
+}
+
+/** Everything that `buildGraph` reads of an object. A new source of edges must be covered here. */
+function factsOf(
+  { id, body, hook }: Manifest,
+  catalogue: Catalogue,
+  { templates = new Map(), versionPaths = new Map() }: GraphInput,
+): string {
+  if (id.kind === "CustomResourceDefinition" || catalogue.has(kindKey(id))) {
+    return JSON.stringify([id, hook, body]);
+  }
+  return JSON.stringify([
+    id,
+    hook,
+    body["apiVersion"],
+    body["metadata"],
+    podTemplateOf(body)?.["metadata"],
+    valueAt(body, "spec", "selector"),
+    findNeeds({ id, body, where: "" }, templates),
+    declaredVersion(body, versionPaths) === undefined,
+  ]);
+}

@@ -1,0 +1,195 @@
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { stringify } from "yaml";
+import { openSourceCache } from "../../src/agent/render/source-cache.ts";
+import { type CheckOutOptions, checkOut, readManifests } from "../../src/agent/source/checkout.ts";
+import type { Desired } from "../../src/core/plan/model/look.ts";
+import { FakeSource } from "../support/agent/fake-source.ts";
+import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
+import { runs } from "../support/runner/property-runs.ts";
+
+/** Each choice is one thing that a commit, or the cluster, can change. The first value is the initial one. */
+const CHOICES = {
+  data: ["one", "two", "two\nlines\n", "${SECRET}"],
+  image: ["web:1.0.0", "web:2.0.0", "web"],
+  uses: ["settings", "other"],
+  podLabel: ["web", "api"],
+  budgetSelects: ["web", "api"],
+  serviceSelects: ["web", "api"],
+  otherName: ["other", "renamed", "settings"],
+  otherFile: ["other.yaml", "moved/other.yml", "other.txt"],
+  otherAnnotations: [
+    {},
+    { "lockstep.dev/after": "Deployment.apps/web" },
+    { "lockstep.dev/after": "nonsense" },
+    { "lockstep.dev/after": "Service/web@none" },
+    { "argocd.argoproj.io/sync-wave": "1" },
+    { "argocd.argoproj.io/hook": "Skip" },
+    { "argocd.argoproj.io/hook": "PreSync" },
+  ],
+  header: ["", "# moves the lines\n", "kind: [\n---\n"],
+  hook: [undefined, "PreSync", "PreSync,PostSync"],
+  jobImage: ["job:1", "job:2"],
+  crdScope: ["Cluster", "Namespaced"],
+  widgetSize: [1, 2],
+  widgetNamespace: [undefined, "elsewhere"],
+  elasticsearch: ["one", "two"],
+  ignored: ["", "service.yaml"],
+  servedScope: [undefined, "cluster"],
+  secret: ["first-password", "second-password"],
+  digestKey: ["first", "second"],
+} as const;
+
+type State = { -readonly [Name in keyof typeof CHOICES]: (typeof CHOICES)[Name][number] };
+
+const INITIAL = Object.fromEntries(
+  Object.entries(CHOICES).map(([name, [first]]) => [name, first]),
+) as State;
+
+function text(type: string, metadata: object, rest: object = {}): string {
+  const [apiVersion, kind] = type.split(" ");
+  return `${stringify({ apiVersion, kind, metadata, ...rest })}---\n`;
+}
+
+function filesOf(state: State): Record<string, string> {
+  const name = "web";
+  const containers = [
+    { name, image: state.image, envFrom: [{ configMapRef: { name: state.uses } }] },
+  ];
+  const template = { metadata: { labels: { app: state.podLabel } }, spec: { containers } };
+  return {
+    ".lockstepignore": state.ignored,
+    "web.yaml":
+      text("v1 ConfigMap", { name: "settings" }, { data: { value: state.data } }) +
+      text("apps/v1 Deployment", { name }, { spec: { template } }),
+    [state.otherFile]:
+      state.header +
+      text("v1 ConfigMap", { name: state.otherName, annotations: state.otherAnnotations }),
+    "secret.yaml": text("v1 Secret", { name }, { stringData: { password: "${SECRET}" } }),
+    "budget.yaml": text(
+      "policy/v1 PodDisruptionBudget",
+      { name },
+      { spec: { selector: { matchLabels: { app: state.budgetSelects } } } },
+    ),
+    "service.yaml": text(
+      "v1 Service",
+      { name },
+      { spec: { selector: { app: state.serviceSelects } } },
+    ),
+    "api.yaml": text(
+      "apiregistration.k8s.io/v1 APIService",
+      { name },
+      { spec: { service: { name, namespace: "shop" } } },
+    ),
+    "job.yaml": text(
+      "batch/v1 Job",
+      { name, annotations: { "argocd.argoproj.io/hook": state.hook } },
+      { spec: { template: { spec: { containers: [{ name, image: state.jobImage }] } } } },
+    ),
+    "crd.yaml": text(
+      "apiextensions.k8s.io/v1 CustomResourceDefinition",
+      { name },
+      { spec: { group: "a.example", names: { kind: "Widget" }, scope: state.crdScope } },
+    ),
+    "widget.yaml": text(
+      "a.example/v1 Widget",
+      { name, namespace: state.widgetNamespace },
+      { size: state.widgetSize },
+    ),
+    "gadget.yaml": text("a.example/v1 Gadget", {
+      name,
+      annotations: { "lockstep.dev/after": "Deployment.apps/shop/web@rolled-out" },
+    }),
+    "kibana.yaml": text(
+      "kibana.k8s.elastic.co/v1 Kibana",
+      { name },
+      { spec: { elasticsearchRef: { name: state.elasticsearch } } },
+    ),
+  };
+}
+
+function hash(value: string): string {
+  return createHash("sha256").update(value).digest("hex");
+}
+
+function optionsOf(state: State, source: FakeSource, cache = openSourceCache()): CheckOutOptions {
+  return {
+    source,
+    cache,
+    renderers: PLAIN_RENDERERS,
+    helm: { releaseName: "shop", valuesFiles: [], values: {} },
+    capabilities: async () => undefined,
+    now: () => 0,
+    path: ".",
+    reportsPath: "drift-reports",
+    defaultNamespace: "shop",
+    associations: [],
+    ownObjects: new Set(),
+    variables: { ok: true, value: { values: { SECRET: state.secret }, secretNames: ["SECRET"] } },
+    digests: async () => ({ plain: hash, keyed: (value) => hash(state.digestKey + value) }),
+    findScopes:
+      async () =>
+      ({ kind }) =>
+        kind === "Gadget" ? state.servedScope : undefined,
+  };
+}
+
+const change = fc.noBias(
+  fc.constantFrom(
+    ...Object.entries(CHOICES).flatMap(([name, values]) =>
+      values.map((value) => ({ [name]: value })),
+    ),
+  ),
+);
+
+it("gives the result of a cold checkout after any history, and keeps the identity of unchanged manifests", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(change, { maxLength: 25, size: "max" }), async (changes) => {
+      const source = new FakeSource();
+      const cache = openSourceCache();
+      let state = INITIAL;
+      let active: Desired | undefined;
+      for (const each of [{}, ...changes]) {
+        const next = { ...state, ...each };
+        const commit = source.commit(filesOf(next));
+        const warm = await checkOut(commit, optionsOf(next, source, cache));
+        expect(warm).toEqual(await checkOut(commit, optionsOf(next, source)));
+        if (!warm.ok) continue;
+        const { desired } = warm.value;
+        const copies = desired.manifests.filter((manifest) =>
+          active?.manifests.some((old) => old !== manifest && isDeepStrictEqual(old, manifest)),
+        );
+        expect(copies).toEqual([]);
+        if (active !== undefined && state.digestKey === next.digestKey) {
+          expect(await readManifests(active.revision, optionsOf(state, source, cache))).toEqual(
+            active.manifests,
+          );
+        }
+        [state, active] = [next, desired];
+      }
+    }),
+    runs(40),
+  );
+});
+
+it.each([
+  [{ data: "two\nlines\n" }, true],
+  [{ image: "web:2.0.0" }, true],
+  [{ widgetSize: 2 }, true],
+  [{ image: "web" }, false],
+  [{ uses: "other" }, false],
+  [{ podLabel: "api" }, false],
+  [{ serviceSelects: "api" }, false],
+  [{ elasticsearch: "two" }, false],
+])("reads one manifest file for the change %j; the graph is kept: %s", async (edit, isKept) => {
+  const source = new FakeSource();
+  const options = optionsOf(INITIAL, source);
+  const before = await checkOut(source.commit(filesOf(INITIAL)), options);
+  source.requests.length = 0;
+  const after = await checkOut(source.commit(filesOf({ ...INITIAL, ...edit })), options);
+  expect(after.value.desired.graph === before.value.desired.graph).toBe(isKept);
+  // The other one is .lockstepignore.
+  expect(source.requests.filter((line) => line === "blob")).toHaveLength(2);
+});
