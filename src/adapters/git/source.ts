@@ -22,7 +22,7 @@ export function openSource(
     readonly clock: ClockPort;
     readonly madeFrom?: string | undefined;
   },
-): SourcePort {
+): LocalRepository | RemoteRepository {
   const { workDir, configFolder, searchPath, clock } = surroundings;
   const { path, verify } = config;
   const verifier =

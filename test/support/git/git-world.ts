@@ -5,6 +5,7 @@ import { openOfferBranch } from "../../../src/adapters/git/branches/proposal-bra
 import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";
 import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
+import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { LedgerPort } from "../../../src/ports/ledger-port.ts";
@@ -17,6 +18,7 @@ import { type GitServer, startGitServer } from "./git-server.ts";
 /** How to open a repository of this world, other than in the usual way. */
 interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
+  readonly pool?: SourcePool;
   readonly workDir?: string;
   readonly token?: string;
   readonly httpsProxy?: string;
@@ -121,7 +123,8 @@ export function makeWorld(place: {
       return { folder: await makeRepository(join(root, repository)), url: urlOf(repository) };
     },
     openSource(url, options = {}) {
-      const source = openSource(config(url, options), surroundings(options));
+      const open = options.pool?.open.bind(options.pool) ?? openSource;
+      const source = open(config(url, options), surroundings(options));
       opened.push(source);
       return source;
     },

@@ -54,11 +54,8 @@ export class LocalRepository implements SourcePort {
     return tip;
   }
 
-  async readTree(commit: string): Promise<readonly TreeEntry[]> {
-    return await this.#reading(
-      commit,
-      async (reader) => await reader.readTree(commit, this.#source.path),
-    );
+  async readTree(commit: string, path: string = this.#source.path): Promise<readonly TreeEntry[]> {
+    return await this.#reading(commit, async (reader) => await reader.readTree(commit, path));
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {

@@ -12,7 +12,7 @@ import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
 /** What main hands in for a stack's repository. Nothing here reads the environment. */
 export interface RepositorySurroundings {
-  /** A folder for this stack alone: two stacks may read one repository, and each keeps its own clone. */
+  /** The stack's own folder. */
   readonly workDir: string;
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
@@ -50,7 +50,7 @@ export function openRemoteClone(
   });
 }
 
-function openTransport(
+export function openTransport(
   source: SourceConfig,
   surroundings: RepositorySurroundings,
   limits: GitLimits,

@@ -31,8 +31,8 @@ export class RemoteRepository implements SourcePort {
     return tip;
   }
 
-  async readTree(commit: string): Promise<readonly TreeEntry[]> {
-    return await this.#reading(commit, async () => await this.#reader.readTree(commit, this.#path));
+  async readTree(commit: string, path: string = this.#path): Promise<readonly TreeEntry[]> {
+    return await this.#reading(commit, async () => await this.#reader.readTree(commit, path));
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {

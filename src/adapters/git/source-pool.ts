@@ -1,0 +1,77 @@
+import pLimit from "p-limit";
+import type { SourceConfig } from "../../core/config/agent-config.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { openSource } from "./source.ts";
+
+type Repository = ReturnType<typeof openSource>;
+type Surroundings = Parameters<typeof openSource>[1];
+
+/** Lets stacks with the same URL, ref, credentials and trusted keys share a clone. It lies in the first stack's work folder. */
+export class SourcePool {
+  readonly #shared = new Map<string, SharedRepository>();
+
+  open(config: SourceConfig, surroundings: Surroundings): SourcePort {
+    // Every other setting is in the key, so that a stack never reads with the access of another.
+    const key = JSON.stringify([
+      { ...config, path: undefined, allowHosts: undefined, credentials: undefined },
+      { ...surroundings, workDir: undefined, clock: undefined },
+    ]);
+    const shared =
+      this.#shared.get(key) ??
+      new SharedRepository(openSource(config, surroundings), () => this.#shared.delete(key));
+    this.#shared.set(key, shared);
+    return shared.view(config.path);
+  }
+}
+
+class SharedRepository {
+  readonly #repository: Repository;
+  readonly #onClose: () => void;
+  /** The open views, each with its watchers. */
+  readonly #views = new Set<Set<() => void>>();
+  readonly #tipQueue = pLimit(1);
+  #queuedTip: Promise<string> | undefined;
+  #stopWatch: (() => void) | undefined;
+
+  constructor(repository: Repository, onClose: () => void) {
+    this.#repository = repository;
+    this.#onClose = onClose;
+  }
+
+  view(path: string): SourcePort {
+    const repository = this.#repository;
+    const watchers = new Set<() => void>();
+    this.#views.add(watchers);
+    return {
+      findTip: async () => this.#findTip(),
+      readTree: async (commit) => repository.readTree(commit, path),
+      readRepositoryTree: async (commit) => repository.readRepositoryTree(commit),
+      readBytes: async (blob) => repository.readBytes(blob),
+      readText: async (blob) => repository.readText(blob),
+      readCommit: async (commit) => repository.readCommit(commit),
+      relate: async (commit, other) => repository.relate(commit, other),
+      watch: (onChange) => {
+        watchers.add(onChange);
+        this.#stopWatch ??= repository.watch(() => {
+          for (const view of this.#views) for (const watcher of view) watcher();
+        });
+        return () => void watchers.delete(onChange);
+      },
+      close: async () => {
+        if (!this.#views.delete(watchers) || this.#views.size > 0) return;
+        this.#onClose();
+        this.#stopWatch?.();
+        await repository.close();
+      },
+    };
+  }
+
+  /** Callers share the next request, not the running one, which may have begun before the push that they heard of. */
+  async #findTip(): Promise<string> {
+    this.#queuedTip ??= this.#tipQueue(async () => {
+      this.#queuedTip = undefined;
+      return this.#repository.findTip();
+    });
+    return this.#queuedTip;
+  }
+}

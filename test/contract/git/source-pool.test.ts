@@ -1,0 +1,81 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
+import { commitFiles } from "../../support/git/git-repository.ts";
+import { makeServedWorld, type ServedWorld } from "../../support/git/git-world.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const token = "s3cret";
+let world: ServedWorld;
+beforeAll(async () => {
+  world = await makeServedWorld({ token });
+});
+afterAll(async () => world.close());
+
+async function openStacks(isLocal = false) {
+  const { folder, url } = await world.makeRepository();
+  const commit = await commitFiles(folder, { files: { "a/x": "1", "b/y": "2" } });
+  const pool = new SourcePool();
+  const [a, b] = ["a", "b"].map((path) =>
+    world.openSource(isLocal ? folder : url, { pool, token, config: { path } }),
+  );
+  return { folder, url, commit, pool, a, b };
+}
+
+test("two stacks send the requests of one, and each reads its own path", async () => {
+  const { url, commit, a, b } = await openStacks();
+  const { requests } = world.server;
+  requests.length = 0;
+  await world.openSource(url, { token }).findTip();
+  const ofOne = requests.splice(0);
+  expect(await Promise.all([a.findTip(), b.findTip()])).toEqual([commit, commit]);
+  expect(await a.readTree(commit)).toMatchObject([{ path: "a/x" }]);
+  expect(await b.readTree(commit)).toMatchObject([{ path: "b/y" }]);
+  expect(requests).toEqual(ofOne);
+});
+
+test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
+  "a stack with the credentials %j cannot read what another one fetched",
+  async (credentials) => {
+    const { url, commit, pool, a } = await openStacks();
+    await a.findTip();
+    const other = world.openSource(url, { pool, ...credentials });
+    await expect(other.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
+  },
+);
+
+test("a stack that asks during a fetch sees a push made in the meantime", async () => {
+  const { folder, a, b } = await openStacks();
+  let pushed: string | undefined;
+  let asked: Promise<string> | undefined;
+  world.server.intercept = async ({ method, headers }) => {
+    const isPackRequest = method === "POST" && headers["git-protocol"] === undefined;
+    if (isPackRequest && asked === undefined) {
+      pushed = await commitFiles(folder, { files: { "b/y": "3" } });
+      asked = b.findTip();
+    }
+    return false;
+  };
+  await a.findTip();
+  await expect(asked).resolves.toBe(pushed);
+});
+
+test("the clone stays open until its last stack closes, and can be opened again", async () => {
+  const { url, commit, pool, a, b } = await openStacks();
+  await a.findTip();
+  await a.close();
+  await a.close();
+  expect(await b.findTip()).toBe(commit);
+  await b.close();
+  expect(await world.openSource(url, { pool, token }).findTip()).toBe(commit);
+});
+
+test("a local commit reaches the stacks that still watch", async () => {
+  const { folder, a, b } = await openStacks(true);
+  const told = new Set<string>();
+  a.watch(() => told.add("a"));
+  b.watch(() => told.add("b"));
+  await a.close();
+  await commitFiles(folder, { files: { "b/y": "3" } });
+  await eventually("a stack is told", () => told.size > 0);
+  expect([...told]).toEqual(["b"]);
+});
