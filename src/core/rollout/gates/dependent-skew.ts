@@ -2,8 +2,10 @@ import { declaredVersion, type VersionPaths } from "../../graph/declared-version
 import type { VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
+  explainBareMajor,
   highestOf,
   lowestOf,
+  mayExceed,
   parseVersion,
   type Version,
 } from "../versions/version.ts";
@@ -62,7 +64,14 @@ function checkLowering(
   if (seen.known !== undefined && compareVersions(seen.known, written, edge.compare) > 0) {
     return shutGate(edge, party, { reason: "VersionAhead", want, have: seen.known.text });
   }
-  return checkCeil(end, { ceil: seen.ceil, want, declares: declaresVersion(end, seen.paths) });
+  const ceil = checkCeil(end, {
+    ceil: seen.ceil,
+    want,
+    declares: declaresVersion(end, seen.paths),
+  });
+  if (ceil !== OPEN || seen.known === undefined || !mayExceed(seen.known, written, edge.compare))
+    return ceil;
+  return unknownVersionGate(edge, party, { want, detail: explainBareMajor(seen.known, written) });
 }
 
 /** Whether a write may give the object a lower version than it runs somewhere, or takes its version away. */
@@ -74,7 +83,7 @@ export function mayBeLower(
   const written = parseVersion(declaredVersion(body, paths));
   if (written === undefined) return highest !== undefined;
   if (highest === undefined || isMadeAnew === true) return self.reading !== undefined;
-  return compareVersions(written, highest, "full") < 0;
+  return mayExceed(highest, written, "full");
 }
 
 /** Whether a write may lower the lowest version of its object, however a dependent compares and trusts. */
@@ -103,7 +112,7 @@ function mayLower(
   const known = lowestOf(knownVersions(write.self, { paths: to.paths, trust: to.edge.trust }));
   if (to.written === undefined) return known !== undefined;
   if (known === undefined || write.isMadeAnew === true) return true;
-  return compareVersions(to.written, known, to.edge.compare) < 0;
+  return mayExceed(known, to.written, to.edge.compare);
 }
 
 /** The target is about to lose its version: nobody can say then whether the dependent is above it. */

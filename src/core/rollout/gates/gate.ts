@@ -4,7 +4,7 @@ import { notObservedText } from "../observed-generation.ts";
 import type { Party } from "../party.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
-import { isInRange, isOpenUpwards, parseVersion } from "../versions/version.ts";
+import { isInRange, isOpenUpwards, isOutOfRange, parseVersion } from "../versions/version.ts";
 import type { EdgeEnd } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
 import {
@@ -107,13 +107,20 @@ function rangeGate(
     const have = "not rolled out, so its highest version is not known";
     return shutGate(edge, target, { reason: "RollingOut", want, have });
   }
-  const detail = silenceOf(versions.unknown, texts);
+  const detail = silenceOf(versions.unknown, texts) ?? findPartlyInRange(texts, range);
   return detail === undefined ? OPEN : unknownVersionGate(edge, target, { want, detail });
 }
 
 function isOutside(text: string, range: string): boolean {
   const version = parseVersion(text);
-  return version !== undefined && !isInRange(version, range);
+  return version !== undefined && isOutOfRange(version, range);
+}
+
+function findPartlyInRange(texts: readonly string[], range: string): string | undefined {
+  const bare = texts
+    .flatMap((text) => parseVersion(text) ?? [])
+    .find((each) => !isInRange(each, range));
+  return bare && `only some versions of ${bare.text} are in the range; use a more specific version`;
 }
 
 function silenceOf(unknown: readonly string[], texts: readonly string[]): string | undefined {

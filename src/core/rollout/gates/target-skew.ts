@@ -1,7 +1,14 @@
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import { notObservedText } from "../observed-generation.ts";
 import { readVersions } from "../versions/running.ts";
-import { compareVersions, lowestOf, parseVersion, type Version } from "../versions/version.ts";
+import {
+  compareVersions,
+  explainBareMajor,
+  lowestOf,
+  mayExceed,
+  parseVersion,
+  type Version,
+} from "../versions/version.ts";
 import { checkDependent } from "./dependent-skew.ts";
 import type { EdgeEnd } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
@@ -80,7 +87,7 @@ function checkOutside(
     isUnfit: (version) =>
       written !== undefined &&
       direction === "raises" &&
-      compareVersions(written, version, end.edge.compare) > 0,
+      mayExceed(written, version, end.edge.compare),
   });
 }
 
@@ -112,9 +119,15 @@ function checkRise({ end, paths, written, direction }: Upward): GateFinding {
   const floor = floorOf(party, { paths, trust: edge.trust });
   switch (floor.kind) {
     case "version":
-      return compareVersions(written, floor.version, edge.compare) <= 0
-        ? observedGate(end, { want, paths })
-        : behindGate(end, { written, floor: floor.version, paths });
+      if (!mayExceed(written, floor.version, edge.compare))
+        return observedGate(end, { want, paths });
+      return compareVersions(written, floor.version, edge.compare) > 0
+        ? behindGate(end, { written, floor: floor.version, paths })
+        : unknownFloorGate(end, {
+            written,
+            floor: { kind: "unknown", detail: explainBareMajor(written, floor.version) },
+            paths,
+          });
     case "lowest":
     case "highest":
       return shutGate(edge, party, { reason: "RollingOut", want, have: "applied just now" });

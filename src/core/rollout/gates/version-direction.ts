@@ -1,6 +1,6 @@
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Edge } from "../../graph/model/edge.ts";
-import { compareVersions, type Version } from "../versions/version.ts";
+import { compareVersions, mayExceed, type Version } from "../versions/version.ts";
 import type { SkewWrite } from "./skew-write.ts";
 import { surelyHighest } from "./version-bounds.ts";
 
@@ -23,6 +23,6 @@ export function findDirection(
   if (write.isMadeAnew === true) return "raises";
   const highest = surelyHighest(write.self, { paths: to.paths, trust: "status" });
   if (highest === undefined) return "raises";
-  if (compareVersions(to.written, highest, to.compare) > 0) return "raises";
+  if (mayExceed(to.written, highest, to.compare)) return "raises";
   return compareVersions(to.written, highest, "full") < 0 ? "lowers" : "keeps";
 }

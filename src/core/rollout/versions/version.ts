@@ -9,40 +9,117 @@ export interface Version {
   readonly canonical: string;
   /** What stands behind a `+`; empty: nothing. It has no part in the order. */
   readonly build: string;
+  /** A suffix that is not a prerelease, such as `alpine` or a package revision. It has no part in the order. */
+  readonly variant: string;
+  /** A tag such as `8`, which stands for any 8.x.y. `canonical` is the lowest of them. */
+  readonly isBareMajor: boolean;
   readonly major: number;
   readonly minor: number;
 }
 
-const VERSION = /^v?(?<majorMinor>\d+\.\d+)(?<patch>\.\d+)?(?<rest>[-+].*)?$/;
+const VERSION =
+  /^v?(?<numbers>\d+(?:\.\d+){0,2})(?<suffix>[-_a-zA-Z][\w.-]*)?(?:\+(?<build>[\w.-]+))?$/;
+
+const PRERELEASE =
+  /^(?:(?:alpha|beta|rc|cr|ea|pre|preview|prerelease|dev|devel|snapshot|nightly|canary|next|unstable|milestone)(?:\d+)?|[abm]\d{1,2})(?:\.\w+)*$/i;
+
+/** A longer number on its own is a year, a date, a build number or a commit hash. */
+const BARE_MAJOR_DIGITS_MAX = 3;
+
+/** What follows the first number in `24-01-15` and `117-3f1e9b0`. */
+const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
 
 /**
- * Reads a version: a leading `v` is dropped and `X.Y` means `X.Y.0`. One number, words, dates
- * with dashes, digests and numbers with leading zeros are no version: nothing is guessed. The suffix of a
- * distribution (`9.1.0-alpine`) is a prerelease, as semver says.
+ * Reads a version or an image tag. A leading `v` is dropped and `X.Y` means `X.Y.0`. Unlike in semver, a suffix is a
+ * prerelease only if it says so (`-rc.1`, `beta2`): tags use the same place for variants (`-alpine`). Words, dates,
+ * hashes and numbers with leading zeros are not versions.
  *
  * @see https://semver.org/#spec-item-11 for the order
  */
-export function parseVersion(text: string | undefined): Version | undefined {
-  if (text === undefined) return undefined;
-  const { majorMinor, patch = ".0", rest = "" } = VERSION.exec(text.trim())?.groups ?? {};
-  const parsed = majorMinor === undefined ? null : semver.parse(`${majorMinor}${patch}${rest}`);
+export function parseVersion(text = ""): Version | undefined {
+  const { numbers, suffix = "", build = "" } = VERSION.exec(text.trim())?.groups ?? {};
+  const parts = splitSuffix(suffix);
+  if (numbers === undefined || parts === undefined) return undefined;
+  const isOneNumber = !numbers.includes(".");
+  if (isOneNumber && (numbers.length > BARE_MAJOR_DIGITS_MAX || DATE_OR_HASH.test(suffix)))
+    return undefined;
+  const { prerelease, variant } = parts;
+  const release = `${numbers}.0.0`.split(".", 3).join(".");
+  const parsed = semver.parse(prerelease === "" ? release : `${release}-${prerelease}`);
   if (parsed === null) return undefined;
-  const { version: canonical, build, major, minor } = parsed;
-  return { text, canonical, build: build.join("."), major, minor };
+  const { version: canonical, major, minor } = parsed;
+  return {
+    text,
+    canonical,
+    build,
+    variant,
+    major,
+    minor,
+    isBareMajor: isOneNumber && prerelease === "",
+  };
 }
 
-/** Below zero when `a` is lower. `minor` looks at major and minor only, which is Elastic's own rule. */
+function splitSuffix(
+  suffix: string,
+): { readonly prerelease: string; readonly variant: string } | undefined {
+  const [attached = "", ...rest] = suffix.split(/[-_]/);
+  if (attached !== "" && !PRERELEASE.test(attached)) return undefined;
+  const words = attached === "" ? rest : [attached, ...rest];
+  const at = words.findIndex((word) => PRERELEASE.test(word));
+  if (at < 0) return { prerelease: "", variant: words.join("-") };
+  // rc10, rc-10 and rc.10 are the same, and come after rc2.
+  const count = /^[1-9]\d*$/.test(words[at + 1] ?? "") ? 2 : 1;
+  const prerelease = words
+    .splice(at, count)
+    .join(".")
+    .replace(/^([a-z]+)0*(\d)/i, "$1.$2");
+  return { prerelease, variant: words.join("-") };
+}
+
+/**
+ * Below zero when `a` is certainly lower, above zero when it is certainly higher. A bare major is neither above nor
+ * below its own releases. `minor` looks at major and minor only, which is Elastic's own rule.
+ */
 export function compareVersions(a: Version, b: Version, by: Edge["compare"]): number {
+  if (a.isBareMajor || b.isBareMajor) return a.major - b.major;
+  return compareLowest(a, b, by);
+}
+
+function compareLowest(a: Version, b: Version, by: Edge["compare"]): number {
   if (by === "full") return semver.compare(a.canonical, b.canonical);
   return a.major - b.major || a.minor - b.minor;
 }
 
-/**
- * Whether a version lies in a range that the graph builder found valid. Prereleases take part in their place in the
- * order, so that `3.13.2-alpine` satisfies `>=3.13 <5`.
- */
+/** Whether `a` is above `b`, or a bare major leaves that open. Two equal bare majors count as the same version. */
+export function mayExceed(a: Version, b: Version, by: Edge["compare"]): boolean {
+  if (a.isBareMajor && a.major === b.major) return !b.isBareMajor;
+  return compareLowest(a, b, by) > 0;
+}
+
+/** Why two versions of one major cannot be compared. */
+export function explainBareMajor(a: Version, b: Version): string {
+  const [bare, other] = a.isBareMajor ? [a, b] : [b, a];
+  return `${bare.text} may be above or below ${other.text}; use a more specific version`;
+}
+
+const WITH_PRERELEASES = { includePrerelease: true } as const;
+
+/** Whether a version, or every version of a bare major, lies in a valid range. Prereleases count in their order. */
 export function isInRange(version: Version, range: string): boolean {
-  return semver.satisfies(version.canonical, range, { includePrerelease: true });
+  return version.isBareMajor
+    ? semver.subset(releasesOf(version), range, WITH_PRERELEASES)
+    : semver.satisfies(version.canonical, range, WITH_PRERELEASES);
+}
+
+/** Whether a version, or every version of a bare major, lies outside a valid range. */
+export function isOutOfRange(version: Version, range: string): boolean {
+  return version.isBareMajor
+    ? !semver.intersects(releasesOf(version), range, WITH_PRERELEASES)
+    : !isInRange(version, range);
+}
+
+function releasesOf({ major }: Version): string {
+  return `>=${major}.0.0 <${major + 1}.0.0-0`;
 }
 
 /** Whether everything above a version that is in the range is in it, too: it has neither an upper end nor gaps. */
@@ -55,21 +132,31 @@ export function isOpenUpwards(range: string): boolean {
 const HIGHEST = "999999999.0.0";
 
 export function lowestOf(versions: readonly Version[]): Version | undefined {
-  return versions.toSorted((a, b) => compareVersions(a, b, "full"))[0];
+  return versions.toSorted((a, b) => compareLowest(a, b, "full"))[0];
 }
 
 export function highestOf(versions: readonly Version[]): Version | undefined {
-  return versions.toSorted((a, b) => compareVersions(b, a, "full"))[0];
+  return versions.toSorted(
+    (a, b) => Number(mayExceed(b, a, "full")) - Number(mayExceed(a, b, "full")),
+  )[0];
 }
 
 /**
- * Whether two version texts name the same thing: the same version, or, for tags and digests, the same text. Two builds of one
- * version (`1.30.1+k3s1`, `1.30.1+k3s2`) are not the same; where only one text names a build, it is any.
+ * Whether what runs is what is declared: the same version, or the same text for other tags and digests. Any 8.x.y is a
+ * declared `8`. Builds (`+k3s1`) and variants (`-alpine`) must agree where both texts have one.
  */
-export function isSameVersion(a: string, b: string): boolean {
-  if (a === b) return true;
-  const [left, right] = [parseVersion(a), parseVersion(b)];
-  if (left === undefined || right === undefined) return false;
-  const isSameBuild = left.build === "" || right.build === "" || left.build === right.build;
-  return isSameBuild && compareVersions(left, right, "full") === 0;
+export function isSameVersion(running: string, declared: string): boolean {
+  if (running === declared) return true;
+  const [have, want] = [parseVersion(running), parseVersion(declared)];
+  if (have === undefined || want === undefined || (have.isBareMajor && !want.isBareMajor))
+    return false;
+  return (
+    agree(have.build, want.build) &&
+    agree(have.variant, want.variant) &&
+    compareVersions(have, want, "full") === 0
+  );
+}
+
+function agree(a: string, b: string): boolean {
+  return a === "" || b === "" || a === b;
 }

@@ -15,12 +15,26 @@ describe("parseVersion", () => {
     v9.1.0                | 9.1.0
     8.1                   | 8.1.0
     v8.1                  | 8.1.0
-    3.12-management       | 3.12.0-management
+    3.12-management       | 3.12.0
     8.1.0-SNAPSHOT        | 8.1.0-SNAPSHOT
-    9.1.0-alpine          | 9.1.0-alpine
+    9.1.0-alpine          | 9.1.0
+    16.4-alpine3.20       | 16.4.0
+    7.4.1-debian-12-r2    | 7.4.1
+    8.0.36-28.1           | 8.0.36
+    21.0.4_7-jre          | 21.0.4
+    4.1.0-rc.1-management | 4.1.0-rc.1
+    4.1.0-alpine-rc-2     | 4.1.0-rc.2
+    18beta1-bookworm      | 18.0.0-beta.1
+    3.13.0rc10            | 3.13.0-rc.10
+    11.0.0-M20            | 11.0.0-M.20
+    8-alpine              | 8.0.0
+    24-01-15              | none
+    1234567               | none
+    123b12                | none
+    117-af1e9b0           | none
     9.1.0+build.5         | 9.1.0
-    9                     | none
-    v9                    | none
+    9                     | 9.0.0
+    v9                    | 9.0.0
     9.1.0.4               | none
     latest                | none
     main-1a2b3c4          | none
@@ -51,7 +65,7 @@ describe("O7: the order of versions", () => {
     9.1.1          | > | 9.1.0  | full
     v9.1           | = | 9.1.0  | full
     9.1.0+a        | = | 9.1.0  | full
-    9.1.0-alpine   | < | 9.1.0  | full
+    9.1.0-alpine   | = | 9.1.0  | full
     9.2.0          | < | 9.10.0 | full
     9.1.0          | = | 9.1.7  | minor
     8.1.0-SNAPSHOT | = | 8.1.0  | minor
@@ -110,7 +124,11 @@ describe("isSameVersion", () => {
     sha256:aa     | sha256:aa     | yes
     latest        | stable        | no
     9.1.0         | 9.1.1         | no
-    9.1.0         | 9.1.0-alpine  | no
+    9.1.0         | 9.1.0-alpine  | yes
+    9.1.0-trixie  | 9.1.0-alpine  | no
+    9.1.0-rc.1    | 9.1.0         | no
+    16.4          | 16            | yes
+    16            | 16.4          | no
     v1.30.1+k3s1  | 1.30.1+k3s1   | yes
     v1.30.1+k3s1  | v1.30.1       | yes
     v1.30.1+k3s1  | v1.30.1+k3s2  | no

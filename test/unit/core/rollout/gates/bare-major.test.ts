@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { checkDependent } from "../../../../../src/core/rollout/gates/dependent-skew.ts";
+import { type GateFinding } from "../../../../../src/core/rollout/gates/finding.ts";
+import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
+import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
+import { type Party } from "../../../../../src/core/rollout/party.ts";
+import { edgeBetween, partyOf, workload } from "../../../../support/rollout/rollout-builders.ts";
+
+function running(version: string): Party {
+  return partyOf(workload("Deployment", version, { pods: [{ version }, { version }] }));
+}
+
+function reasonOf({ blockers }: GateFinding): string {
+  return blockers[0]?.reason ?? "open";
+}
+
+test.each([
+  [">=7", "open"],
+  [">=8.0.0 <9", "open"],
+  ["^8", "open"],
+  ["<6 || >=8", "open"],
+  [">=8.1", "VersionUnknown"],
+  ["<8.5", "VersionUnknown"],
+  ["8.0.0", "VersionUnknown"],
+  [">=9", "VersionOutOfRange"],
+  ["<8", "VersionOutOfRange"],
+])("the range %s on a target that runs 8: %s", (range, expected) => {
+  const party = running("8");
+  const edge = edgeBetween({ dependent: party, target: party, gate: { kind: "range", range } });
+  expect(reasonOf(evaluateGate({ edge, party }, new Map()))).toBe(expected);
+});
+
+function write(
+  check: typeof checkTarget,
+  [from, to, other]: readonly [string, string, string],
+): string {
+  const [self, party] = [running(from), running(other)];
+  const edge = edgeBetween({ dependent: self, target: party, gate: { kind: "lockstep" } });
+  const body = workload("Deployment", to, { pods: [] }).object;
+  return reasonOf(
+    check({ kind: "change", self, body, targets: [], dependents: [] }, { edge, party }, new Map()),
+  );
+}
+
+test.each([
+  ["7.0", "7.9", "8", "open"],
+  ["7.0", "8.0.0", "8", "open"],
+  ["7.0", "7", "8.2", "open"],
+  ["7", "8", "8", "open"],
+  ["7.0", "8.1", "8", "VersionUnknown"],
+  ["8.1", "8", "8.2", "VersionUnknown"],
+  ["8", "8.3", "8", "VersionUnknown"],
+  ["7.0", "9", "8", "VersionUnsatisfiable"],
+])("a dependent goes from %s to %s while its target runs %s: %s", (from, to, other, expected) => {
+  expect(write(checkTarget, [from, to, other])).toBe(expected);
+});
+
+test.each([
+  ["9.0", "8", "7.9", "open"],
+  ["8", "9.0", "8", "open"],
+  ["9.0", "8", "8.1", "VersionUnknown"],
+  ["8.4", "8", "8.1", "VersionUnknown"],
+  ["9.0", "8.4", "8", "VersionUnknown"],
+])("a target goes from %s to %s while its dependent runs %s: %s", (from, to, other, expected) => {
+  expect(write(checkDependent, [from, to, other])).toBe(expected);
+});
