@@ -7,6 +7,8 @@ import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
+  intersectSets,
+  isEmptySet,
   leavesOf,
   unionAll,
   unionSets,
@@ -27,6 +29,7 @@ import type { DriftDecision } from "../drift/detection.ts";
 import { withoutLetBe } from "../drift/revert.ts";
 import type { Look } from "../model/look.ts";
 import type { WriteStep } from "../model/plan.ts";
+import { findBlockingDefaults } from "./blocking-defaults.ts";
 
 /**
  * The step of a write: the transfer moves what foreign managers added, and what they co-own of the fields that the intent
@@ -102,16 +105,28 @@ function planMoves(
   const husks = findHusks(owned, intent.body);
   const { id } = item.manifest;
   const coOwners = findCoOwners({ id, entries, removed, husks, rules: look.rules });
+  const blocking = differenceSets(
+    findBlockingDefaults(live, intent.expected, removed),
+    own?.fields ?? EMPTY_SET,
+  );
+  // A client that updates whole objects owns the defaults that it was given.
+  const defaultMoves = entries
+    .map((entry) => ({ entry, paths: intersectSets(entry.fields, blocking) }))
+    .filter(({ paths }) => !isEmptySet(paths));
   // What is released stays with whom it is.
-  const moves = [...drift.moves, ...coOwners.moves].map(
+  const moves = [...drift.moves, ...coOwners.moves, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
       paths: differenceSets(paths, findOwnedReleases(paths, released)),
     }),
   );
   // What we owned and nobody owns now stays for ever unless it is ours when the intent is applied without it.
-  const claims =
-    own === undefined ? unionSets(drift.claims, differenceSets(removed, taken)) : drift.claims;
+  const lost = own === undefined ? differenceSets(removed, taken) : EMPTY_SET;
+  const claims = unionAll([
+    drift.claims,
+    lost,
+    differenceSets(blocking, findOwnedReleases(blocking, released)),
+  ]);
   const { apiVersion } = item.ref;
   const { readings } = drift;
   const releases = unionSets(coOwners.releases, givenUp);
