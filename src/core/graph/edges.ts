@@ -86,7 +86,9 @@ export function findLiveEdges(
   input: GraphInput,
 ): readonly Edge[] {
   const catalogue = resolveCatalogue(input.associations);
-  const referring = live.filter(({ id }) => catalogue.has(kindKey(id)));
+  const referring = live.filter(({ id }) =>
+    catalogue.get(kindKey(id))?.some(({ gate }) => gate === "lockstep"),
+  );
   // Asked at each write: where nothing refers to anything, Git need not be indexed.
   if (referring.length === 0) return [];
   const set = indexManifests(input);

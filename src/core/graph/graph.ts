@@ -73,7 +73,7 @@ function orderOf(
   const kept = edges.filter((edge) => {
     const knot = knotOf.get(objectKey(edge.dependent));
     const isInKnot = knot !== undefined && knot === knotOf.get(objectKey(edge.target));
-    return !(isInKnot && isFoundByLabels(edge));
+    return !(isInKnot && (edge.isOptional === true || isFoundByLabels(edge)));
   });
   return kept.length === edges.length
     ? { edges, ...order }

@@ -14,11 +14,12 @@ export interface FieldValues {
 
 /**
  * All values at a field's path, in which `[]` after a name steps into each item of a list. Absent and null values on
- * the way are no values.
+ * the way are no values. The last step can be a quoted key: `metadata.labels["example.org/cluster"]`.
  */
 export function findFieldValues(body: Json, field: string): FieldValues {
   let found: FieldValues = { values: [{ path: "", value: body }], misfits: [] };
-  for (const part of field.split(".")) {
+  const [dotted = "", key] = field.split(/\["|"\]/);
+  for (const part of [...dotted.split("."), ...(key === undefined ? [] : [key])]) {
     const isList = part.endsWith("[]");
     const name = isList ? part.slice(0, -2) : part;
     found = combine(found, (from) =>

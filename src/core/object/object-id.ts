@@ -68,9 +68,17 @@ export function parseObjectId(text: string): ObjectId | undefined {
   const found = OBJECT_ID.exec(text.trim());
   if (found === null) return undefined;
   const [, kind = "", group = "", namespace = "", name = ""] = found;
-  return { group, kind, namespace, name };
+  return isKindName({ kind, group }) ? { group, kind, namespace, name } : undefined;
+}
+
+/**
+ * Only a custom kind can start in lower case, as `postgresql.acid.zalan.do` does. Custom groups have a dot, and those
+ * under `k8s.io` follow Kubernetes' own conventions.
+ */
+export function isKindName({ kind, group }: Pick<ObjectId, "kind" | "group">): boolean {
+  return /^[A-Z]/.test(kind) || (group.includes(".") && !group.endsWith(".k8s.io"));
 }
 
 /** Kind, group, namespace and name: `Kind[.group]/[namespace/]name`. */
 const OBJECT_ID =
-  /^([A-Z][A-Za-z0-9]*)(?:\.([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
+  /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;

@@ -7,6 +7,7 @@ export const CLOUDNATIVE_PG: Integration = {
   sources: [
     "https://github.com/cloudnative-pg/cloudnative-pg/tree/HEAD/api/v1",
     "https://github.com/cloudnative-pg/cloudnative-pg/blob/HEAD/pkg/reconciler/hibernation/status.go",
+    "https://github.com/cloudnative-pg/cloudnative-pg/tree/HEAD/config/crd/bases",
   ],
   health: [
     {
@@ -31,4 +32,60 @@ export const CLOUDNATIVE_PG: Integration = {
     { kind: "Publication.postgresql.cnpg.io", ...DECLARED },
     { kind: "Subscription.postgresql.cnpg.io", ...DECLARED },
   ],
+  associations: [
+    ...[
+      "Backup.postgresql.cnpg.io",
+      "Database.postgresql.cnpg.io",
+      "Publication.postgresql.cnpg.io",
+      "Subscription.postgresql.cnpg.io",
+    ].map((kind) => ({
+      kind,
+      field: "spec.cluster",
+      target: "Cluster.postgresql.cnpg.io",
+      gate: "ready",
+      optional: true,
+    })),
+    ...["Pooler.postgresql.cnpg.io", "ScheduledBackup.postgresql.cnpg.io"].map((kind) => ({
+      kind,
+      field: "spec.cluster",
+      target: "Cluster.postgresql.cnpg.io",
+      gate: "exists",
+      optional: true,
+    })),
+    {
+      kind: "Cluster.postgresql.cnpg.io",
+      field: "spec.imageCatalogRef",
+      target: "ImageCatalog.postgresql.cnpg.io",
+      gate: "exists",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["Cluster.postgresql.cnpg.io"],
+        secrets: [
+          "spec.**.*Secret",
+          "spec.**.secret",
+          "spec.**.secretRefs[]",
+          "spec.**.*Credentials.*",
+          "spec.**.endpointCA",
+          "spec.**.bindPassword",
+          "spec.externalClusters[].password",
+          "spec.externalClusters[].*Cert",
+          "spec.externalClusters[].sslKey",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.monitoring.customQueriesConfigMap[]",
+          "spec.**.configMap",
+          "spec.**.configMapRefs[]",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+      { kinds: ["Pooler.postgresql.cnpg.io"], secrets: ["spec.pgbouncer.*Secret"] },
+    ],
+  },
 };

@@ -1,32 +1,146 @@
 import type { Integration } from "../schema/integration.ts";
 
+const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co";
+const KIBANA = "Kibana.kibana.k8s.elastic.co";
+const ENTERPRISE_SEARCH = "EnterpriseSearch.enterprisesearch.k8s.elastic.co";
+const PACKAGE_REGISTRY = "PackageRegistry.packageregistry.k8s.elastic.co";
+const APM_SERVER = "ApmServer.apm.k8s.elastic.co";
+const BEAT = "Beat.beat.k8s.elastic.co";
+const AGENT = "Agent.agent.k8s.elastic.co";
+const MAPS = "ElasticMapsServer.maps.k8s.elastic.co";
+const LOGSTASH = "Logstash.logstash.k8s.elastic.co";
+const AUTOSCALER = "ElasticsearchAutoscaler.autoscaling.k8s.elastic.co";
+const STACK_CONFIG_POLICY = "StackConfigPolicy.stackconfigpolicy.k8s.elastic.co";
+const AUTO_OPS_POLICY = "AutoOpsAgentPolicy.autoops.k8s.elastic.co";
+
+const APPLICATIONS = [
+  KIBANA,
+  ENTERPRISE_SEARCH,
+  PACKAGE_REGISTRY,
+  APM_SERVER,
+  BEAT,
+  AGENT,
+  MAPS,
+  LOGSTASH,
+];
+
+const ES_REF = {
+  field: "spec.elasticsearchRef",
+  target: ELASTICSEARCH,
+  selector: "ElasticsearchSelector",
+} as const;
+const KIBANA_REF = { field: "spec.kibanaRef", target: KIBANA, selector: "ObjectSelector" } as const;
+
+/** Only displayed: a forgotten monitoring cluster must not hold a production Kibana. */
+const MONITORING = {
+  target: ELASTICSEARCH,
+  selector: "ObjectSelector",
+  informational: true,
+} as const;
+
+/** The namespaces that a policy reaches depend on where its operator runs, which Git does not say. */
+const POLICY = {
+  field: "spec.resourceSelector",
+  selector: "labelsInAllNamespaces",
+  informational: true,
+} as const;
+
 export const ECK: Integration = {
   name: "Elastic Cloud on Kubernetes",
-  sources: ["https://github.com/elastic/cloud-on-k8s/tree/HEAD/pkg/apis"],
+  sources: [
+    "https://github.com/elastic/cloud-on-k8s/tree/HEAD/pkg/apis",
+    "https://github.com/elastic/cloud-on-k8s/tree/HEAD/config/crds/v1",
+  ],
   health: [
     // Yellow is the normal health of a single node. For the other kinds it means that only some pods are ready.
     {
-      kind: "Elasticsearch.elasticsearch.k8s.elastic.co",
+      kind: ELASTICSEARCH,
       ready: `status.health in ["green", "yellow"]`,
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
     },
     {
-      kind: "ElasticsearchAutoscaler.autoscaling.k8s.elastic.co",
+      kind: AUTOSCALER,
       ready: "condition(Active) && condition(Healthy)",
     },
     {
-      kind: "StackConfigPolicy.stackconfigpolicy.k8s.elastic.co",
+      kind: STACK_CONFIG_POLICY,
       ready: `status.phase == "Ready"`,
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Error", "Conflict"]`,
     },
     {
-      kind: "AutoOpsAgentPolicy.autoops.k8s.elastic.co",
+      kind: AUTO_OPS_POLICY,
       ready: `status.phase in ["Ready", "NoMonitoredResources"]`,
       progressing: `status.phase == "ApplyingChanges"`,
       failed: `status.phase in ["Invalid", "Error"]`,
     },
     { kind: "*.k8s.elastic.co", ready: `status.health == "green"` },
   ],
+  associations: [
+    ...[KIBANA, APM_SERVER, ENTERPRISE_SEARCH, BEAT, MAPS].map((kind) => ({ kind, ...ES_REF })),
+    ...[AGENT, LOGSTASH].map((kind) => ({ kind, ...ES_REF, field: "spec.elasticsearchRefs[]" })),
+    ...[APM_SERVER, BEAT, AGENT].map((kind) => ({ kind, ...KIBANA_REF })),
+    {
+      kind: KIBANA,
+      field: "spec.enterpriseSearchRef",
+      target: ENTERPRISE_SEARCH,
+      selector: "ObjectSelector",
+    },
+    {
+      kind: KIBANA,
+      field: "spec.packageRegistryRef",
+      target: PACKAGE_REGISTRY,
+      selector: "LocalObjectSelector",
+    },
+    { kind: AGENT, field: "spec.fleetServerRef", target: AGENT, selector: "FleetServerSelector" },
+    ...[KIBANA, BEAT, LOGSTASH, ELASTICSEARCH].flatMap((kind) => [
+      { kind, field: "spec.monitoring.metrics.elasticsearchRefs[]", ...MONITORING },
+      { kind, field: "spec.monitoring.logs.elasticsearchRefs[]", ...MONITORING },
+    ]),
+    {
+      kind: ELASTICSEARCH,
+      field: "spec.remoteClusters[].elasticsearchRef",
+      target: ELASTICSEARCH,
+      selector: "LocalObjectSelector",
+      informational: true,
+    },
+    { kind: AUTOSCALER, ...ES_REF, selector: "name", informational: true },
+    { kind: STACK_CONFIG_POLICY, ...POLICY, target: ELASTICSEARCH },
+    { kind: STACK_CONFIG_POLICY, ...POLICY, target: KIBANA },
+    { kind: AUTO_OPS_POLICY, ...POLICY, target: ELASTICSEARCH },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: [ELASTICSEARCH],
+        secrets: [
+          "spec.secureSettings[]",
+          "spec.*.tls.certificate",
+          "spec.auth.fileRealm[]",
+          "spec.auth.roles[]",
+        ],
+        configMaps: ["spec.transport.tls.certificateAuthorities.configMapName"],
+      },
+      {
+        kinds: APPLICATIONS,
+        secrets: ["spec.secureSettings[]", "spec.*.tls.certificate", "spec.configRef"],
+      },
+      {
+        kinds: [LOGSTASH],
+        secrets: ["spec.pipelinesRef"],
+        configMaps: ["spec.pipelinesRef.configMapName"],
+      },
+      {
+        kinds: [STACK_CONFIG_POLICY],
+        secrets: [
+          "spec.**.secureSettings[]",
+          "spec.elasticsearch.secretMounts[]",
+          "spec.variablesFrom[]",
+        ],
+        configMaps: ["spec.variablesFrom[]"],
+      },
+      { kinds: [AUTO_OPS_POLICY], secrets: ["spec.autoOpsRef", "spec.configRef"] },
+    ],
+  },
 };

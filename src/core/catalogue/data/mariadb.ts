@@ -10,6 +10,7 @@ export const MARIADB: Integration = {
   sources: [
     "https://github.com/mariadb-operator/mariadb-operator/blob/HEAD/api/v1alpha1/condition_types.go",
     "https://github.com/mariadb-operator/mariadb-operator/tree/HEAD/pkg/condition",
+    "https://github.com/mariadb-operator/mariadb-operator/tree/HEAD/config/crd/bases",
   ],
   health: [
     {
@@ -23,4 +24,59 @@ export const MARIADB: Integration = {
     { kind: "Restore.k8s.mariadb.com", ...TASK },
     { kind: "SqlJob.k8s.mariadb.com", ...TASK },
   ],
+  associations: [
+    ...[
+      "Database.k8s.mariadb.com",
+      "User.k8s.mariadb.com",
+      "Grant.k8s.mariadb.com",
+      "Connection.k8s.mariadb.com",
+      "SqlJob.k8s.mariadb.com",
+      "Backup.k8s.mariadb.com",
+      "PhysicalBackup.k8s.mariadb.com",
+    ].map((kind) => ({
+      kind,
+      field: "spec.mariaDbRef",
+      target: "MariaDB.k8s.mariadb.com",
+      gate: "ready",
+      optional: true,
+    })),
+    ...["MaxScale.k8s.mariadb.com", "Restore.k8s.mariadb.com"].map((kind) => ({
+      kind,
+      field: "spec.mariaDbRef",
+      target: "MariaDB.k8s.mariadb.com",
+      gate: "exists",
+      optional: true,
+    })),
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: [
+          "MariaDB.k8s.mariadb.com",
+          "ExternalMariaDB.k8s.mariadb.com",
+          "MaxScale.k8s.mariadb.com",
+          "User.k8s.mariadb.com",
+          "Connection.k8s.mariadb.com",
+          "SqlJob.k8s.mariadb.com",
+          "Backup.k8s.mariadb.com",
+          "PhysicalBackup.k8s.mariadb.com",
+          "Restore.k8s.mariadb.com",
+        ],
+        secrets: [
+          "spec.**.*SecretKeyRef",
+          "spec.**.*SecretRef",
+          "spec.**.storageAccountKey",
+          "spec.volumes[].secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.*ConfigMapKeyRef",
+          "spec.volumes[].configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+    ],
+  },
 };

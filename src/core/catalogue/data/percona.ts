@@ -5,6 +5,8 @@ export const PERCONA: Integration = {
   sources: [
     "https://github.com/percona/percona-xtradb-cluster-operator/tree/HEAD/pkg/apis/pxc/v1",
     "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/pkg/apis/psmdb/v1",
+    "https://github.com/percona/percona-xtradb-cluster-operator/tree/HEAD/deploy",
+    "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/deploy",
   ],
   health: [
     {
@@ -23,4 +25,44 @@ export const PERCONA: Integration = {
       failed: `status.state in ["error", "rejected"]`,
     },
   ],
+  associations: [
+    {
+      kind: "PerconaXtraDBClusterBackup.pxc.percona.com",
+      field: "spec.pxcCluster",
+      target: "PerconaXtraDBCluster.pxc.percona.com",
+      gate: "ready",
+      optional: true,
+    },
+    {
+      kind: "PerconaServerMongoDBBackup.psmdb.percona.com",
+      field: "spec.clusterName",
+      target: "PerconaServerMongoDB.psmdb.percona.com",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: [
+          "PerconaXtraDBCluster.pxc.percona.com",
+          "PerconaXtraDBClusterRestore.pxc.percona.com",
+        ],
+        secrets: [
+          "spec.secretsName",
+          "spec.**.*SecretName",
+          "spec.**.*Secret",
+          "spec.users[].passwordSecretRef",
+        ],
+      },
+      {
+        kinds: [
+          "PerconaServerMongoDB.psmdb.percona.com",
+          "PerconaServerMongoDBRestore.psmdb.percona.com",
+        ],
+        secrets: ["spec.secrets.*", "spec.**.*Secret", "spec.users[].passwordSecretRef"],
+        configMaps: ["spec.**.configMapRef"],
+      },
+    ],
+  },
 };

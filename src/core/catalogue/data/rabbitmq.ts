@@ -1,10 +1,28 @@
 import type { Integration } from "../schema/integration.ts";
 
+const TOPOLOGY = [
+  "Binding.rabbitmq.com",
+  "Exchange.rabbitmq.com",
+  "Federation.rabbitmq.com",
+  "OperatorPolicy.rabbitmq.com",
+  "Permission.rabbitmq.com",
+  "Policy.rabbitmq.com",
+  "Queue.rabbitmq.com",
+  "SchemaReplication.rabbitmq.com",
+  "Shovel.rabbitmq.com",
+  "SuperStream.rabbitmq.com",
+  "TopicPermission.rabbitmq.com",
+  "User.rabbitmq.com",
+  "Vhost.rabbitmq.com",
+];
+
 export const RABBITMQ: Integration = {
   name: "RabbitMQ",
   sources: [
     "https://github.com/rabbitmq/cluster-operator/tree/HEAD/internal/status",
     "https://github.com/rabbitmq/messaging-topology-operator/blob/HEAD/api/v1beta1/conditions.go",
+    "https://github.com/rabbitmq/cluster-operator/tree/HEAD/config/crd/bases",
+    "https://github.com/rabbitmq/messaging-topology-operator/tree/HEAD/config/crd/bases",
   ],
   health: [
     {
@@ -15,4 +33,36 @@ export const RABBITMQ: Integration = {
     },
     { kind: "*.rabbitmq.com", ready: "condition(Ready)" },
   ],
+  associations: [
+    ...TOPOLOGY.map((kind) => ({
+      kind,
+      field: "spec.rabbitmqClusterReference",
+      target: "RabbitmqCluster.rabbitmq.com",
+      gate: "ready",
+      optional: true,
+    })),
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["RabbitmqCluster.rabbitmq.com"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.tls.caSecretName",
+          "spec.secretBackend.externalSecret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.override.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+      {
+        kinds: TOPOLOGY,
+        secrets: ["spec.*Secret", "spec.rabbitmqClusterReference.connectionSecret"],
+      },
+    ],
+  },
 };

@@ -6,6 +6,7 @@ export const ROOK: Integration = {
     "https://github.com/rook/rook/blob/HEAD/pkg/apis/ceph.rook.io/v1/types.go",
     "https://github.com/rook/rook/blob/HEAD/pkg/operator/ceph/controller/conditions.go",
     "https://github.com/rook/rook/blob/HEAD/pkg/operator/k8sutil/status.go",
+    "https://github.com/rook/rook/tree/HEAD/deploy/examples",
   ],
   health: [
     {
@@ -22,4 +23,48 @@ export const ROOK: Integration = {
       observedGeneration: "optional",
     },
   ],
+  associations: [
+    {
+      kind: "CephObjectStoreUser.ceph.rook.io",
+      field: "spec.store",
+      target: "CephObjectStore.ceph.rook.io",
+      gate: "ready",
+      optional: true,
+    },
+    {
+      kind: "CephFilesystemSubVolumeGroup.ceph.rook.io",
+      field: "spec.filesystemName",
+      target: "CephFilesystem.ceph.rook.io",
+      gate: "ready",
+      optional: true,
+    },
+    {
+      kind: "CephBlockPoolRadosNamespace.ceph.rook.io",
+      field: "spec.blockPoolName",
+      target: "CephBlockPool.ceph.rook.io",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["CephCluster.ceph.rook.io", "CephObjectStore.ceph.rook.io"],
+        secrets: ["spec.**.*SecretName"],
+      },
+      {
+        kinds: ["CephObjectStore.ceph.rook.io"],
+        secrets: ["spec.gateway.sslCertificateRef", "spec.gateway.caBundleRef"],
+      },
+      {
+        kinds: [
+          "CephBlockPool.ceph.rook.io",
+          "CephFilesystem.ceph.rook.io",
+          "CephRBDMirror.ceph.rook.io",
+        ],
+        secrets: ["spec.**.peers.secretNames[]"],
+      },
+      { kinds: ["CephObjectStoreUser.ceph.rook.io"], secrets: ["spec.keys[].*KeyRef"] },
+    ],
+  },
 };

@@ -5,6 +5,7 @@ export const STRIMZI: Integration = {
   sources: [
     "https://github.com/strimzi/strimzi-kafka-operator/blob/HEAD/operator-common/src/main/java/io/strimzi/operator/common/model/StatusUtils.java",
     "https://github.com/strimzi/strimzi-kafka-operator/tree/HEAD/cluster-operator/src/main/java/io/strimzi/operator/cluster",
+    "https://github.com/strimzi/strimzi-kafka-operator/tree/HEAD/install/cluster-operator",
   ],
   health: [
     // A pool has no Ready condition; its Kafka reports for it.
@@ -22,4 +23,42 @@ export const STRIMZI: Integration = {
       failed: `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`,
     },
   ],
+  associations: [
+    ...[
+      "KafkaTopic.kafka.strimzi.io",
+      "KafkaUser.kafka.strimzi.io",
+      "KafkaRebalance.kafka.strimzi.io",
+    ].map((kind) => ({
+      kind,
+      field: `metadata.labels["strimzi.io/cluster"]`,
+      target: "Kafka.kafka.strimzi.io",
+      gate: "ready",
+      optional: true,
+    })),
+    {
+      kind: "KafkaConnector.kafka.strimzi.io",
+      field: `metadata.labels["strimzi.io/cluster"]`,
+      target: "KafkaConnect.kafka.strimzi.io",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      // The operator copies labels to its pod templates.
+      {
+        kinds: [
+          "Kafka.kafka.strimzi.io",
+          "KafkaNodePool.kafka.strimzi.io",
+          "KafkaConnect.kafka.strimzi.io",
+          "KafkaBridge.kafka.strimzi.io",
+          "KafkaMirrorMaker2.kafka.strimzi.io",
+          "KafkaUser.kafka.strimzi.io",
+        ],
+        secrets: ["spec.**.secretName", "spec.**.secretKeyRef", "spec.**.pushSecret"],
+        configMaps: ["spec.**.configMapKeyRef", "spec.**.configMap"],
+        uidLabel: false,
+      },
+    ],
+  },
 };

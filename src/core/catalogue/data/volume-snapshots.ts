@@ -11,4 +11,13 @@ export const VOLUME_SNAPSHOTS: Integration = {
     { kind: "VolumeSnapshot.snapshot.storage.k8s.io", ...SNAPSHOT },
     { kind: "VolumeSnapshotContent.snapshot.storage.k8s.io", ...SNAPSHOT },
   ],
+  associations: [
+    {
+      kind: "VolumeSnapshot.snapshot.storage.k8s.io",
+      field: "spec.volumeSnapshotClassName",
+      target: "VolumeSnapshotClass.snapshot.storage.k8s.io",
+      gate: "exists",
+      optional: true,
+    },
+  ],
 };

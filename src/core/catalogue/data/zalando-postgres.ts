@@ -4,6 +4,7 @@ export const ZALANDO_POSTGRES: Integration = {
   name: "Zalando Postgres",
   sources: [
     "https://github.com/zalando/postgres-operator/blob/HEAD/pkg/apis/acid.zalan.do/v1/const.go",
+    "https://github.com/zalando/postgres-operator/tree/HEAD/manifests",
   ],
   health: [
     {
@@ -13,4 +14,18 @@ export const ZALANDO_POSTGRES: Integration = {
     },
     { kind: "*.acid.zalan.do", ready: "true" },
   ],
+  secrets: {
+    references: [
+      {
+        kinds: ["postgresql.acid.zalan.do"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.tls.caSecretName",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: ["spec.**.configMapKeyRef", "spec.**.envFrom.configMapRef"],
+      },
+    ],
+  },
 };

@@ -10,6 +10,7 @@ export const ARGO_ROLLOUTS: Integration = {
   sources: [
     "https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/rollout/rolloututil.go",
     "https://github.com/argoproj/argo-rollouts/tree/HEAD/pkg/apis/rollouts/v1alpha1",
+    "https://github.com/argoproj/argo-rollouts/tree/HEAD/manifests/crds",
   ],
   health: [
     {
@@ -21,4 +22,18 @@ export const ARGO_ROLLOUTS: Integration = {
     { kind: "AnalysisRun.argoproj.io", ...ANALYSIS },
     { kind: "Experiment.argoproj.io", ...ANALYSIS },
   ],
+  associations: [
+    {
+      kind: "Rollout.argoproj.io",
+      field: "spec.workloadRef",
+      target: "Deployment.apps",
+      gate: "exists",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      { kinds: ["AnalysisTemplate.argoproj.io"], secrets: ["spec.args[].valueFrom.secretKeyRef"] },
+    ],
+  },
 };

@@ -15,4 +15,31 @@ export const ARGO_WORKFLOWS: Integration = {
       failed: "condition(SubmissionError) || condition(SpecError)",
     },
   ],
+  associations: [
+    {
+      kind: "Workflow.argoproj.io",
+      field: "spec.workflowTemplateRef",
+      target: "WorkflowTemplate.argoproj.io",
+      gate: "exists",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["WorkflowTemplate.argoproj.io", "CronWorkflow.argoproj.io"],
+        secrets: [
+          "spec.**.*Secret",
+          "spec.**.secretName",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+    ],
+  },
 };

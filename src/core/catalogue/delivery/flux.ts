@@ -8,6 +8,7 @@ export const FLUX: Integration = {
     "https://github.com/fluxcd/pkg/blob/HEAD/apis/meta/conditions.go",
     "https://github.com/fluxcd/helm-controller/blob/HEAD/api/v2/condition_types.go",
     "https://github.com/fluxcd/source-controller",
+    "https://github.com/controlplaneio-fluxcd/flux-operator/tree/HEAD/config/data/flux",
   ],
   health: [
     {
@@ -25,4 +26,58 @@ export const FLUX: Integration = {
     { kind: "Provider.notification.toolkit.fluxcd.io", ...STATIC },
     { kind: "*.toolkit.fluxcd.io", ready: "condition(Ready)" },
   ],
+  associations: [
+    {
+      kind: "HelmRelease.helm.toolkit.fluxcd.io",
+      field: "spec.chart.spec.sourceRef",
+      target: "HelmRepository.source.toolkit.fluxcd.io",
+      gate: "exists",
+      optional: true,
+    },
+    {
+      kind: "HelmRelease.helm.toolkit.fluxcd.io",
+      field: "spec.chartRef",
+      target: "OCIRepository.source.toolkit.fluxcd.io",
+      gate: "exists",
+      optional: true,
+    },
+    {
+      kind: "Kustomization.kustomize.toolkit.fluxcd.io",
+      field: "spec.sourceRef",
+      target: "GitRepository.source.toolkit.fluxcd.io",
+      gate: "exists",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["HelmRelease.helm.toolkit.fluxcd.io"],
+        secrets: [
+          "spec.valuesFrom[]",
+          "spec.kubeConfig.secretRef",
+          "spec.chart.spec.verify.secretRef",
+        ],
+        configMaps: ["spec.valuesFrom[]", "spec.kubeConfig.configMapRef"],
+      },
+      {
+        kinds: ["Kustomization.kustomize.toolkit.fluxcd.io"],
+        secrets: ["spec.postBuild.substituteFrom[]", "spec.*.secretRef"],
+        configMaps: ["spec.postBuild.substituteFrom[]", "spec.kubeConfig.configMapRef"],
+      },
+      {
+        kinds: [
+          "GitRepository.source.toolkit.fluxcd.io",
+          "HelmRepository.source.toolkit.fluxcd.io",
+          "OCIRepository.source.toolkit.fluxcd.io",
+          "Bucket.source.toolkit.fluxcd.io",
+          "Provider.notification.toolkit.fluxcd.io",
+          "Receiver.notification.toolkit.fluxcd.io",
+          "ImageRepository.image.toolkit.fluxcd.io",
+          "ImageUpdateAutomation.image.toolkit.fluxcd.io",
+        ],
+        secrets: ["spec.**.secretRef", "spec.**.*SecretRef"],
+      },
+    ],
+  },
 };

@@ -9,10 +9,33 @@ export const KAPP_CONTROLLER: Integration = {
   name: "kapp-controller",
   sources: [
     "https://github.com/carvel-dev/kapp-controller/blob/HEAD/pkg/apis/kappctrl/v1alpha1/status.go",
+    "https://github.com/carvel-dev/kapp-controller/tree/HEAD/config",
   ],
   health: [
     { kind: "App.kappctrl.k14s.io", ...RECONCILED },
     { kind: "PackageInstall.packaging.carvel.dev", ...RECONCILED },
     { kind: "PackageRepository.packaging.carvel.dev", ...RECONCILED },
   ],
+  associations: [
+    ...["App.kappctrl.k14s.io", "PackageInstall.packaging.carvel.dev"].map((kind) => ({
+      kind,
+      field: "spec.serviceAccountName",
+      target: "ServiceAccount",
+      gate: "exists",
+      optional: true,
+    })),
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: [
+          "App.kappctrl.k14s.io",
+          "PackageInstall.packaging.carvel.dev",
+          "PackageRepository.packaging.carvel.dev",
+        ],
+        secrets: ["spec.**.secretRef", "spec.**.*SecretRef"],
+        configMaps: ["spec.**.configMapRef"],
+      },
+    ],
+  },
 };

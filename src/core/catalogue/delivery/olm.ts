@@ -2,7 +2,10 @@ import type { Integration } from "../schema/integration.ts";
 
 export const OLM: Integration = {
   name: "Operator Lifecycle Manager",
-  sources: ["https://github.com/operator-framework/api/tree/HEAD/pkg/operators"],
+  sources: [
+    "https://github.com/operator-framework/api/tree/HEAD/pkg/operators",
+    "https://github.com/operator-framework/api/tree/HEAD/crds",
+  ],
   health: [
     // With manual approval, an upgrade on offer leaves the installed version healthy.
     {
@@ -22,4 +25,26 @@ export const OLM: Integration = {
     },
     { kind: "OperatorGroup.operators.coreos.com", ready: "exists(status.lastUpdated)" },
   ],
+  secrets: {
+    references: [
+      {
+        kinds: ["CatalogSource.operators.coreos.com"],
+        secrets: ["spec.secrets[]"],
+        configMaps: ["spec.configMap"],
+      },
+      {
+        kinds: ["Subscription.operators.coreos.com"],
+        secrets: [
+          "spec.config.volumes[].secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.config.volumes[].configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+    ],
+  },
 };

@@ -8,7 +8,10 @@ const ROUTE = {
 
 export const GATEWAY_API: Integration = {
   name: "Gateway API",
-  sources: ["https://github.com/kubernetes-sigs/gateway-api/tree/HEAD/apis/v1"],
+  sources: [
+    "https://github.com/kubernetes-sigs/gateway-api/tree/HEAD/apis/v1",
+    "https://github.com/kubernetes-sigs/gateway-api/tree/HEAD/config/crd/standard",
+  ],
   health: [
     {
       kind: "GatewayClass.gateway.networking.k8s.io",
@@ -28,4 +31,50 @@ export const GATEWAY_API: Integration = {
     { kind: "TCPRoute.gateway.networking.k8s.io", ...ROUTE },
     { kind: "UDPRoute.gateway.networking.k8s.io", ...ROUTE },
   ],
+  associations: [
+    {
+      kind: "Gateway.gateway.networking.k8s.io",
+      field: "spec.gatewayClassName",
+      target: "GatewayClass.gateway.networking.k8s.io",
+      gate: "exists",
+      optional: true,
+    },
+    ...["HTTPRoute.gateway.networking.k8s.io", "GRPCRoute.gateway.networking.k8s.io"].map(
+      (kind) => ({
+        kind,
+        field: "spec.parentRefs[]",
+        target: "Gateway.gateway.networking.k8s.io",
+        gate: "exists",
+        optional: true,
+      }),
+    ),
+    ...["HTTPRoute.gateway.networking.k8s.io", "GRPCRoute.gateway.networking.k8s.io"].map(
+      (kind) => ({
+        kind,
+        field: "spec.rules[].backendRefs[]",
+        target: "Service",
+        gate: "exists",
+        optional: true,
+      }),
+    ),
+  ],
+  secrets: {
+    references: [
+      // Some implementations copy labels to their pod templates.
+      {
+        kinds: [
+          "Gateway.gateway.networking.k8s.io",
+          "ListenerSet.gateway.networking.k8s.io",
+          "BackendTLSPolicy.gateway.networking.k8s.io",
+        ],
+        secrets: [
+          "spec.listeners[].tls.certificateRefs[]",
+          "spec.tls.backend.clientCertificateRef",
+          "spec.**.caCertificateRefs[]",
+        ],
+        configMaps: ["spec.**.caCertificateRefs[]"],
+        uidLabel: false,
+      },
+    ],
+  },
 };

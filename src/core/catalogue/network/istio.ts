@@ -20,4 +20,12 @@ export const ISTIO: Integration = {
       observedGeneration: "ignored",
     },
   ],
+  secrets: {
+    references: [
+      {
+        kinds: ["Gateway.networking.istio.io", "DestinationRule.networking.istio.io"],
+        secrets: ["spec.**.tls.credentialName"],
+      },
+    ],
+  },
 };

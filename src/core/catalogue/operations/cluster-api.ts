@@ -17,4 +17,28 @@ export const CLUSTER_API: Integration = {
     { kind: "MachinePool.cluster.x-k8s.io", ...MACHINES },
     { kind: "KubeadmControlPlane.controlplane.cluster.x-k8s.io", ...MACHINES },
   ],
+  associations: [
+    {
+      kind: "MachineDeployment.cluster.x-k8s.io",
+      field: "spec.clusterName",
+      target: "Cluster.cluster.x-k8s.io",
+      gate: "exists",
+      optional: true,
+    },
+    {
+      kind: "Cluster.cluster.x-k8s.io",
+      field: "spec.controlPlaneRef",
+      target: "KubeadmControlPlane.controlplane.cluster.x-k8s.io",
+      gate: "exists",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["KubeadmControlPlane.controlplane.cluster.x-k8s.io"],
+        secrets: ["spec.kubeadmConfigSpec.**.secret"],
+      },
+    ],
+  },
 };

@@ -14,6 +14,7 @@ export const CROSSPLANE: Integration = {
   sources: [
     "https://github.com/crossplane/crossplane-runtime/blob/HEAD/apis/common/v1/condition.go",
     "https://github.com/crossplane/crossplane/blob/HEAD/apis/pkg/v1/conditions.go",
+    "https://github.com/crossplane/crossplane/tree/HEAD/cluster/crds",
   ],
   health: [
     { kind: "Provider.pkg.crossplane.io", ...PACKAGE },
@@ -26,5 +27,14 @@ export const CROSSPLANE: Integration = {
     // Before a resource is ready, ReconcileError also stands for a reference that is not resolved yet.
     { kind: "*.crossplane.io", ...MANAGED },
     { kind: "*.upbound.io", ...MANAGED },
+  ],
+  associations: [
+    ...["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({
+      kind,
+      field: "spec.runtimeConfigRef",
+      target: "DeploymentRuntimeConfig.pkg.crossplane.io",
+      gate: "exists",
+      optional: true,
+    })),
   ],
 };

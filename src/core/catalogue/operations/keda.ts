@@ -9,7 +9,10 @@ const AUTHENTICATION = { ready: "true" } as const;
 
 export const KEDA: Integration = {
   name: "KEDA",
-  sources: ["https://github.com/kedacore/keda/blob/HEAD/apis/keda/v1alpha1/condition_types.go"],
+  sources: [
+    "https://github.com/kedacore/keda/blob/HEAD/apis/keda/v1alpha1/condition_types.go",
+    "https://github.com/kedacore/keda/tree/HEAD/config/crd/bases",
+  ],
   health: [
     // Active is false whenever there is no load. Ready is false until the scaled workload exists.
     { kind: "ScaledObject.keda.sh", ...SCALER },
@@ -17,4 +20,40 @@ export const KEDA: Integration = {
     { kind: "TriggerAuthentication.keda.sh", ...AUTHENTICATION },
     { kind: "ClusterTriggerAuthentication.keda.sh", ...AUTHENTICATION },
   ],
+  associations: [
+    {
+      kind: "ScaledObject.keda.sh",
+      field: "spec.scaleTargetRef",
+      target: "Deployment.apps",
+      gate: "exists",
+      optional: true,
+    },
+    ...["ScaledObject.keda.sh", "ScaledJob.keda.sh"].map((kind) => ({
+      kind,
+      field: "spec.triggers[].authenticationRef",
+      target: "TriggerAuthentication.keda.sh",
+      gate: "exists",
+      optional: true,
+    })),
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["TriggerAuthentication.keda.sh"],
+        secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],
+        configMaps: ["spec.configMapTargetRef[]"],
+      },
+      // The operator copies labels to its pod templates.
+      {
+        kinds: ["ScaledJob.keda.sh"],
+        secrets: ["spec.**.secretName", "spec.**.secretKeyRef", "spec.**.envFrom.secretRef"],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+        uidLabel: false,
+      },
+    ],
+  },
 };

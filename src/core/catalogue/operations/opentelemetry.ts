@@ -4,6 +4,7 @@ export const OPENTELEMETRY: Integration = {
   name: "OpenTelemetry",
   sources: [
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/status/collector",
+    "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/config/crd/bases",
   ],
   health: [
     // Ready says that the workload was written, not that its pods run.
@@ -15,4 +16,26 @@ export const OPENTELEMETRY: Integration = {
     },
     { kind: "Instrumentation.opentelemetry.io", ready: "true" },
   ],
+  secrets: {
+    references: [
+      // The operator copies labels to its pod templates.
+      {
+        kinds: [
+          "OpenTelemetryCollector.opentelemetry.io",
+          "TargetAllocator.opentelemetry.io",
+          "OpAMPBridge.opentelemetry.io",
+          "Instrumentation.opentelemetry.io",
+        ],
+        secrets: ["spec.**.secretName", "spec.**.secretKeyRef", "spec.**.envFrom.secretRef"],
+        configMaps: [
+          "spec.configmaps[]",
+          "spec.volumes[].configMap",
+          "spec.exporter.tls.configMapName",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+        uidLabel: false,
+      },
+    ],
+  },
 };

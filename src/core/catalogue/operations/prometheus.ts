@@ -10,6 +10,7 @@ export const PROMETHEUS: Integration = {
   name: "Prometheus operator",
   sources: [
     "https://github.com/prometheus-operator/prometheus-operator/tree/HEAD/pkg/apis/monitoring/v1",
+    "https://github.com/prometheus-operator/prometheus-operator/tree/HEAD/example/prometheus-operator-crd",
   ],
   health: [
     { kind: "Prometheus.monitoring.coreos.com", ...SERVER },
@@ -23,4 +24,67 @@ export const PROMETHEUS: Integration = {
       failed: "any(status.bindings, !condition(Accepted))",
     },
   ],
+  secrets: {
+    references: [
+      {
+        kinds: [
+          "Prometheus.monitoring.coreos.com",
+          "PrometheusAgent.monitoring.coreos.com",
+          "Alertmanager.monitoring.coreos.com",
+          "ThanosRuler.monitoring.coreos.com",
+          "ServiceMonitor.monitoring.coreos.com",
+          "PodMonitor.monitoring.coreos.com",
+          "Probe.monitoring.coreos.com",
+          "ScrapeConfig.monitoring.coreos.com",
+          "AlertmanagerConfig.monitoring.coreos.com",
+        ],
+        secrets: [
+          "spec.**.secret",
+          "spec.**.*Secret",
+          "spec.**.basicAuth.*",
+          "spec.**.authorization.credentials",
+          "spec.**.accessKey",
+          "spec.**.secretKey",
+        ],
+        configMaps: ["spec.**.configMap"],
+      },
+      {
+        kinds: [
+          "Prometheus.monitoring.coreos.com",
+          "PrometheusAgent.monitoring.coreos.com",
+          "Alertmanager.monitoring.coreos.com",
+          "ThanosRuler.monitoring.coreos.com",
+        ],
+        secrets: [
+          "spec.secrets[]",
+          "spec.*Configs",
+          "spec.alertmanagersConfig",
+          "spec.queryConfig",
+          "spec.**.objectStorageConfig",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+        ],
+        configMaps: [
+          "spec.configMaps[]",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+      {
+        kinds: ["AlertmanagerConfig.monitoring.coreos.com"],
+        secrets: [
+          "spec.receivers[].*.apiURL",
+          "spec.receivers[].*.apiKey",
+          "spec.receivers[].*.routingKey",
+          "spec.receivers[].*.serviceKey",
+          "spec.receivers[].*.userKey",
+          "spec.receivers[].*.token",
+          "spec.receivers[].*.botToken",
+          "spec.receivers[].*.authPassword",
+          "spec.receivers[].*.webhookUrl",
+          "spec.receivers[].*.webhookURL",
+        ],
+      },
+    ],
+  },
 };

@@ -8,6 +8,7 @@ export interface Integration {
   readonly sources: readonly string[];
   readonly health?: readonly HealthEntry[];
   readonly associations?: readonly AssociationEntry[];
+  readonly secrets?: { readonly references: readonly ReferenceEntry[] };
   readonly ownership?: { readonly allow: readonly AllowEntry[] };
 }
 
@@ -23,12 +24,40 @@ export interface HealthEntry {
 }
 
 /** An entry of `stacks[].associations`. */
-interface AssociationEntry {
+export interface AssociationEntry {
   readonly kind: string;
   readonly field: string;
   readonly target: string;
   readonly gate?: string;
   readonly informational?: boolean;
+  readonly optional?: boolean;
+  readonly selector?: (typeof SELECTORS)[number];
+}
+
+/**
+ * How an association's field is read. `any` is a name, or an object with a name. `labels` and `labelsInAllNamespaces`
+ * are label selectors. The others restrict the fields of a reference, and are named after types of ECK's API.
+ */
+export const SELECTORS = [
+  "any",
+  "labels",
+  "labelsInAllNamespaces",
+  "name",
+  "LocalObjectSelector",
+  "ObjectSelector",
+  "ElasticsearchSelector",
+  "FleetServerSelector",
+] as const;
+
+/** An entry of `stacks[].secrets.references`. */
+export interface ReferenceEntry {
+  readonly kinds: readonly string[];
+  /** Patterns of the fields that name a Secret. */
+  readonly secrets?: readonly string[];
+  readonly configMaps?: readonly string[];
+  /** False where the operator copies labels to its pod templates, so that a new label would restart the pods. */
+  readonly uidLabel?: boolean;
+  readonly enabled?: boolean;
 }
 
 /** An entry of `stacks[].ownership.allow`. */

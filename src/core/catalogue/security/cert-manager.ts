@@ -4,7 +4,10 @@ const ISSUER = { ready: "condition(Ready)" } as const;
 
 export const CERT_MANAGER: Integration = {
   name: "cert-manager",
-  sources: ["https://github.com/cert-manager/cert-manager/tree/HEAD/pkg/apis/certmanager/v1"],
+  sources: [
+    "https://github.com/cert-manager/cert-manager/tree/HEAD/pkg/apis/certmanager/v1",
+    "https://github.com/cert-manager/cert-manager/tree/HEAD/deploy/crds",
+  ],
   health: [
     {
       kind: "Certificate.cert-manager.io",
@@ -19,4 +22,27 @@ export const CERT_MANAGER: Integration = {
     { kind: "Issuer.cert-manager.io", ...ISSUER },
     { kind: "ClusterIssuer.cert-manager.io", ...ISSUER },
   ],
+  associations: [
+    {
+      kind: "Certificate.cert-manager.io",
+      field: "spec.issuerRef",
+      target: "Issuer.cert-manager.io",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      { kinds: ["Certificate.cert-manager.io"], secrets: ["spec.keystores.*.passwordSecretRef"] },
+      {
+        kinds: ["Issuer.cert-manager.io"],
+        secrets: [
+          "spec.**.*SecretRef",
+          "spec.**.secretRef",
+          "spec.**.secretName",
+          "spec.venafi.*.credentialsRef",
+        ],
+      },
+    ],
+  },
 };

@@ -7,7 +7,10 @@ const STORE = {
 
 export const EXTERNAL_SECRETS: Integration = {
   name: "External Secrets",
-  sources: ["https://github.com/external-secrets/external-secrets/tree/HEAD/apis/externalsecrets"],
+  sources: [
+    "https://github.com/external-secrets/external-secrets/tree/HEAD/apis/externalsecrets",
+    "https://github.com/external-secrets/external-secrets/tree/HEAD/deploy/crds",
+  ],
   health: [
     {
       kind: "ExternalSecret.external-secrets.io",
@@ -28,4 +31,40 @@ export const EXTERNAL_SECRETS: Integration = {
     { kind: "ClusterSecretStore.external-secrets.io", ...STORE },
     { kind: "*.generators.external-secrets.io", ready: "true" },
   ],
+  associations: [
+    {
+      kind: "ExternalSecret.external-secrets.io",
+      field: "spec.secretStoreRef",
+      target: "SecretStore.external-secrets.io",
+      gate: "ready",
+      optional: true,
+    },
+    {
+      kind: "PushSecret.external-secrets.io",
+      field: "spec.secretStoreRefs[]",
+      target: "SecretStore.external-secrets.io",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["ExternalSecret.external-secrets.io", "PushSecret.external-secrets.io"],
+        secrets: ["spec.**.templateFrom[].secret"],
+        configMaps: ["spec.**.templateFrom[].configMap"],
+      },
+      { kinds: ["PushSecret.external-secrets.io"], secrets: ["spec.selector.secret"] },
+      {
+        kinds: ["SecretStore.external-secrets.io", "ClusterSecretStore.external-secrets.io"],
+        secrets: [
+          "spec.provider.**.*SecretRef",
+          "spec.provider.**.*SecretRef.*Id",
+          "spec.provider.**.*SecretRef.*Secret",
+          "spec.provider.**.secretRef",
+          "spec.provider.**.*Token",
+        ],
+      },
+    ],
+  },
 };

@@ -1,5 +1,6 @@
 import type { Parsed, Problem } from "../../base/problem.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
+import { expandReference } from "../../graph/associations/catalogue.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import type {
   AgentConfig,
@@ -98,7 +99,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     skipLabels: written.skipLabels,
     apply: written.apply,
     gates: { progressDeadlineMs: gates.progressDeadline, unknownVersion: gates.unknownVersion },
-    associations: written.associations,
+    associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
     health: written.health.map(({ kind, ready, failed, version }) => ({
       kind,
       ready,
@@ -151,7 +152,12 @@ function normalisePullRequest(
   return { ...written, tokenFile, tokenEnv, caFile, branch: adoptBranchOf(names) };
 }
 
-function normaliseSecrets({ window, ...rest }: WrittenStack["secrets"]): StackConfig["secrets"] {
+/** References become associations. */
+function normaliseSecrets({
+  window,
+  references: _,
+  ...rest
+}: WrittenStack["secrets"]): StackConfig["secrets"] {
   return { ...rest, windowMs: window };
 }
 

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { MODES } from "../../base/mode.ts";
+import { SELECTORS } from "../../catalogue/schema/integration.ts";
 import {
   checkBranch,
   checkEmail,
@@ -19,7 +20,7 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
-import { CHECK_TEXT, checkDuration } from "../values/text.ts";
+import { CHECK_TEXT, checkDuration, checkFieldPattern } from "../values/text.ts";
 import { notYet, section, text, wholeNumber } from "./fields.ts";
 import { substituteConfig } from "./substitute.ts";
 
@@ -106,6 +107,8 @@ const association = section({
   gate: text(CHECK_TEXT.gate).default("lockstep"),
   compare: z.enum(["full", "minor"]).default("full"),
   informational: z.boolean().default(false),
+  optional: z.boolean().optional(),
+  selector: z.enum(SELECTORS).optional(),
   unknownVersion,
   trust: z.enum(["status", "pods"]).default("status"),
   enabled: z.boolean().default(true),
@@ -172,6 +175,17 @@ const secrets = section({
   budget: wholeNumber({ min: 1, max: 100 }).default(10),
   duringRollout: z.enum(["restart", "wait"]).default("restart"),
   templates: z.array(section({ kind, path: text(checkMemberPath) })).default([]),
+  references: z
+    .array(
+      section({
+        kinds: z.array(kind),
+        secrets: z.array(text(checkFieldPattern)).default([]),
+        configMaps: z.array(text(checkFieldPattern)).default([]),
+        uidLabel: z.boolean().default(true),
+        enabled: z.boolean().default(true),
+      }),
+    )
+    .default([]),
 });
 
 const pullRequest = section({

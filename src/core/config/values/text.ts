@@ -1,4 +1,5 @@
 import { parseGate } from "../../graph/model/edge.ts";
+import { isKindName, parseKind } from "../../object/object-id.ts";
 import type { Listen } from "../agent-config.ts";
 import type { Checked } from "./checked.ts";
 import { parseDuration } from "./duration.ts";
@@ -107,7 +108,10 @@ function checkLoopbackListen(text: string): Checked<Listen> {
 }
 
 function checkKind(text: string): Checked<string> {
-  if (/^[A-Z][A-Za-z0-9]*(\.[a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$/.test(text)) {
+  if (
+    /^[A-Za-z][A-Za-z0-9]*(\.[a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$/.test(text) &&
+    isKindName(parseKind(text))
+  ) {
     return { ok: true, value: text };
   }
   return {
@@ -118,7 +122,7 @@ function checkKind(text: string): Checked<string> {
 }
 
 function checkField(text: string): Checked<string> {
-  if (/^[A-Za-z_][\w-]*(\[\])?(\.[A-Za-z_][\w-]*(\[\])?)*$/.test(text)) {
+  if (/^[A-Za-z_][\w-]*(\[\])?(\.[A-Za-z_][\w-]*(\[\])?)*(\["[\w./-]+"\])?$/.test(text)) {
     return { ok: true, value: text };
   }
   return {
@@ -180,5 +184,22 @@ function checkSkipLabel(text: string): Checked<string> {
     ok: false,
     what: isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",
     expected: "your own label key, such as example.org/hands-off",
+  };
+}
+
+/** A field of `secrets.references`. One `**` at most keeps the search linear in the size of the object. */
+export function checkFieldPattern(text: string): Checked<string> {
+  const steps = text.split(".");
+  const names = steps.filter((step) => step !== "**");
+  const isValid =
+    steps.length - names.length <= 1 &&
+    steps.at(-1) !== "**" &&
+    names.every((name) => /^(\*|\*?[\w-]+)(\[\])?$/.test(name));
+  if (isValid) return { ok: true, value: text };
+  return {
+    ok: false,
+    what: "is not a valid field pattern",
+    expected:
+      "field names separated by dots, with at most one **: spec.tls.secretName or spec.**.*SecretRef",
   };
 }

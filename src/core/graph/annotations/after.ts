@@ -25,7 +25,10 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter 
   const self = objectKey(object.id);
   const dependent = object.id;
   const others = items.filter(({ target }) => objectKey(target) !== self);
-  const misnamed = others.flatMap(({ target }) => findMissingGroup(target, set));
+  const misnamed = others.flatMap(({ target }) => [
+    ...findMissingGroup(target, set),
+    ...findWrongCase(target, set),
+  ]);
   return {
     edges: others.flatMap(({ target, gate }) =>
       gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
@@ -72,6 +75,16 @@ function parseKind(key: string): Pick<ObjectId, "kind" | "group"> {
 }
 
 const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
+
+/** kubectl accepts `kibana` for `Kibana`, but as an ID it would name a kind that does not exist. */
+function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationFault[] {
+  const written = kindKey(target);
+  if (/^[A-Z]/.test(written) || set.byKind.has(written)) return [];
+  const meant = [...set.byKind.keys()].find((kind) => kind.toLowerCase() === written.toLowerCase());
+  return meant === undefined
+    ? []
+    : [{ what: `refers to the unknown kind ${written}`, expected: meant }];
+}
 
 /** `Deployment/shop/db` names a kind of the core group; when Git has that very object in another one, it was meant. */
 function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationFault[] {

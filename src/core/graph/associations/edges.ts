@@ -1,13 +1,14 @@
 import { invariant } from "../../base/invariant.ts";
 import type { Problem } from "../../base/problem.ts";
 import { type FieldValue, findFieldValues } from "../../object/field-values.ts";
-import { isJsonObject, type JsonObject, objectAt } from "../../object/json.ts";
+import { isJsonObject, type JsonObject, objectAt, textAt } from "../../object/json.ts";
 import { isSelected, selectByLabels } from "../../object/label-index.ts";
-import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
+import { groupOf, kindKey, type ObjectId, objectKey, parseKind } from "../../object/object-id.ts";
+import { findFieldReferences } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
-import type { Catalogue, CatalogueEntry } from "./catalogue.ts";
+import { type Catalogue, type CatalogueEntry, type SelectorName } from "./catalogue.ts";
 import { type Fault, type Reference, readReference } from "./reference.ts";
 
 /**
@@ -23,18 +24,14 @@ export function findAssociationEdges(
   catalogue: Catalogue,
   set: ObjectSet,
 ): FoundEdges {
-  const found = (catalogue.get(kindKey(object.id)) ?? []).map((entry) => {
-    const { values, misfits } = findFieldValues(object.body, entry.field);
-    const wrong = misfits.map(({ path, expected }) => ({
-      path,
-      what: `is not ${expected}`,
-      expected,
-    }));
-    const read = values.map((value) => readField({ object, entry, value, set }));
-    return {
-      edges: read.flatMap(({ edges }) => edges),
-      faults: [...wrong, ...read.flatMap(({ faults }) => faults)],
-    };
+  const entries = catalogue.get(kindKey(object.id)) ?? [];
+  const found = entries.map((entry): FoundInField => {
+    const read = readEntry({ object, entry, entries, set });
+    if (entry.optional !== true) return read;
+    const edges = read.edges.filter(
+      ({ target, external }) => external === "" && set.byKey.has(objectKey(target)),
+    );
+    return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), faults: [] };
   });
   const self = objectKey(object.id);
   return {
@@ -48,6 +45,8 @@ export function findAssociationEdges(
 interface Field {
   readonly object: GraphObject;
   readonly entry: CatalogueEntry;
+  /** All associations of the kind. */
+  readonly entries: readonly CatalogueEntry[];
   readonly value: FieldValue;
   readonly set: ObjectSet;
 }
@@ -57,9 +56,35 @@ interface FoundInField {
   readonly faults: readonly Fault[];
 }
 
-function readField(field: Field): FoundInField {
-  const { selector } = field.entry;
-  if (selector === "labels") return readLabels(field);
+function readEntry(place: Omit<Field, "value">): FoundInField {
+  const { object, entry } = place;
+  const { selector } = entry;
+  if (selector === "source") {
+    const edges = findFieldReferences(object, entry).map(({ id }) =>
+      makeEdge({
+        dependent: object.id,
+        target: id,
+        gate: { kind: "exists" },
+        origin: `structure:${id.kind}`,
+      }),
+    );
+    return { edges, faults: [] };
+  }
+  const { values, misfits } = findFieldValues(object.body, entry.field);
+  const wrong = misfits.map(({ path, expected }) => ({
+    path,
+    what: `is not ${expected}`,
+    expected,
+  }));
+  const read = values.map((value) => readField({ ...place, value }, selector));
+  return {
+    edges: read.flatMap(({ edges }) => edges),
+    faults: [...wrong, ...read.flatMap(({ faults }) => faults)],
+  };
+}
+
+function readField(field: Field, selector: Exclude<SelectorName, "source">): FoundInField {
+  if (selector === "labels" || selector === "labelsInAllNamespaces") return readLabels(field);
   const read = readReference(field.value, selector);
   return read.ok
     ? { edges: edgesOf(field, read.reference), faults: [] }
@@ -68,15 +93,42 @@ function readField(field: Field): FoundInField {
 
 function edgesOf(field: Field, reference: Reference): readonly Edge[] {
   if (reference.name !== "") {
-    return [edgeTo(field, targetOf(field, reference)), ...certificateEdges(field, reference)];
+    const target = targetOf(field, reference);
+    return hasOwnEntry(field, kindKey(target))
+      ? []
+      : [edgeTo(field, target), ...certificateEdges(field, reference)];
   }
   if (reference.secretName === "") return [];
   const secret = secretOf(field, reference.secretName);
   return [{ ...edgeTo(field, secret), external: field.entry.target }];
 }
 
-function targetOf({ object, entry, set }: Field, { name, namespace }: Reference): ObjectId {
-  const kind = kindOf(entry.target);
+/** A field can have one association for each kind that it may name. */
+function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
+  return (
+    kind !== entry.target &&
+    entries.some(({ field, target }) => field === entry.field && target === kind)
+  );
+}
+
+/** The reference's own kind and group, as far as it gives them. */
+function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
+  const usual = parseKind(entry.target);
+  if (entry.selector !== "any") return usual;
+  const written = textAt(value, "kind") ?? "";
+  const kind = written === "" ? usual.kind : written;
+  const apiVersion = textAt(value, "apiVersion") ?? "";
+  if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
+  const listed = [entry, ...entries].find(
+    (each) => each.field === entry.field && parseKind(each.target).kind === kind,
+  );
+  const { group } = parseKind((listed ?? entry).target);
+  return { kind, group: textAt(value, "group") ?? textAt(value, "apiGroup") ?? group };
+}
+
+function targetOf(field: Field, { name, namespace }: Reference): ObjectId {
+  const { object, set } = field;
+  const kind = kindOf(field);
   if (set.scopeOf(kind) === "cluster") return { ...kind, namespace: "", name };
   return { ...kind, namespace: namespace === "" ? object.id.namespace : namespace, name };
 }
@@ -93,10 +145,7 @@ function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
   return [makeEdge({ dependent, target, gate: { kind: "exists" }, origin: "structure:Secret" })];
 }
 
-/**
- * A label selector chooses among all objects of the set: which namespaces a policy reaches depends on where its
- * operator runs, which Git does not say.
- */
+/** A label selector, or a plain map of labels, chooses among the objects of the set. */
 function readLabels(field: Field): FoundInField {
   const { entry, object, set, value } = field;
   if (!isJsonObject(value.value)) {
@@ -104,9 +153,13 @@ function readLabels(field: Field): FoundInField {
     return { edges: [], faults: [fault] };
   }
   const [namespaces] = findFieldValues(object.body, "spec.namespaceSelector").values;
-  const targets = selectByLabels(set.labelled(entry.target), value.value).filter(
-    ({ id }) =>
-      namespaces === undefined || isSelected(namespaceLabels(id.namespace, set), namespaces.value),
+  const isMap = Object.values(value.value).every((each) => typeof each === "string");
+  const selector = isMap ? { matchLabels: value.value } : value.value;
+  const isLocal = entry.selector === "labels" && object.id.namespace !== "";
+  const targets = selectByLabels(set.labelled(entry.target), selector).filter(({ id }) =>
+    namespaces === undefined
+      ? !isLocal || id.namespace === "" || id.namespace === object.id.namespace
+      : isSelected(namespaceLabels(id.namespace, set), namespaces.value),
   );
   return { edges: targets.map(({ id }) => edgeTo(field, id)), faults: [] };
 }
@@ -116,12 +169,6 @@ function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   const id = { group: "", kind: "Namespace", namespace: "", name };
   const written = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
   return { ...written, "kubernetes.io/metadata.name": name };
-}
-
-/** `Kibana.kibana.k8s.elastic.co` as kind and group. */
-function kindOf(key: string): { readonly kind: string; readonly group: string } {
-  const [kind = "", ...group] = key.split(".");
-  return { kind, group: group.join(".") };
 }
 
 function edgeTo({ object, entry }: Field, target: ObjectId): Edge {

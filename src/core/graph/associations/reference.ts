@@ -25,7 +25,7 @@ type ReadReference =
   | { readonly ok: true; readonly reference: Reference }
   | { readonly ok: false; readonly faults: readonly Fault[] };
 
-type Selector = Exclude<SelectorName, "labels">;
+type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source">;
 
 interface Fields extends Reference {
   readonly serviceName: string;

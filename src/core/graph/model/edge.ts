@@ -29,6 +29,8 @@ export interface Edge {
   readonly trust: "status" | "pods";
   /** The kind (`Kibana.kibana.k8s.elastic.co`) of what is outside the cluster, when the target is the Secret that describes it (`secretName`); else empty. */
   readonly external: string;
+  /** Dropped if it is part of a dependency cycle. */
+  readonly isOptional?: boolean;
 }
 
 /** The edges of a set of objects, ordered. */
@@ -127,10 +129,13 @@ export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
 
 function stricterOf(a: Edge, b: Edge): Edge {
   const difference = strictness(a) - strictness(b);
-  if (difference !== 0) return difference > 0 ? a : b;
+  const isRequired = a.isOptional !== b.isOptional;
+  const required = isRequired ? { isOptional: false } : {};
+  if (difference !== 0) return { ...(difference > 0 ? a : b), ...required };
   const origins = new Set([...a.origin.split(ORIGIN_SEPARATOR), b.origin]);
   return {
     ...a,
+    ...required,
     origin: [...origins].join(ORIGIN_SEPARATOR),
     compare: a.compare === b.compare ? a.compare : "full",
     unknownVersion: a.unknownVersion === b.unknownVersion ? a.unknownVersion : "hold",

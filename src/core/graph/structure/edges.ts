@@ -9,7 +9,7 @@ import type { ObjectSet } from "../model/object-set.ts";
 import { findNeeds, type Need } from "./needs.ts";
 
 /**
- * The edges that Kubernetes' own structure makes, only between two objects of the set. Gate `exists`, but `ready` for
+ * The edges that Kubernetes' own structure makes, as a rule between two objects of the set. Gate `exists`, but `ready` for
  * a CRD (established), and for the Service, and the workloads that it leads to, behind an admission webhook that must answer or
  * behind an aggregated API: a Service alone answers nobody. The same two objects may have several edges.
  */
@@ -26,7 +26,10 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
       ...needs.flatMap((each) => answering(each, set, pods)),
       ...disruptedBy(object, pods),
     ]
-      .filter(({ id }) => objectKey(id) !== self && set.byKey.has(objectKey(id)))
+      .filter(
+        ({ id, countsOutsideGit = false }) =>
+          objectKey(id) !== self && (countsOutsideGit || set.byKey.has(objectKey(id))),
+      )
       .map(({ id, gate }) => {
         const origin = `structure:${id.kind}`;
         return makeEdge({ dependent: object.id, target: id, gate: { kind: gate }, origin });

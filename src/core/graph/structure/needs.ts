@@ -13,6 +13,8 @@ import type { GraphObject } from "../model/graph-object.ts";
 export interface Need {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
+  /** Waited for even if something other than this stack creates it. */
+  readonly countsOutsideGit?: boolean;
 }
 
 /** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
@@ -34,6 +36,8 @@ const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Need[]> = n
   ["HorizontalPodAutoscaler.autoscaling", ofAutoscaler],
   ["Ingress.networking.k8s.io", ofIngress],
   ["PersistentVolumeClaim", ofClaim],
+  ["Secret", ofToken],
+  ["Endpoints", ofEndpoints],
   ["StatefulSet.apps", ofStatefulSet],
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
@@ -75,6 +79,25 @@ function ofIngress({ id, body }: GraphObject): readonly Need[] {
     ...need(ingressClass, textAt(body, "spec", "ingressClassName")),
     ...backends.flatMap((backend) => need(service, textAt(backend, "service", "name"))),
   ];
+}
+
+/**
+ * The token controller deletes a token Secret whose ServiceAccount does not exist.
+ *
+ * @see https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
+ */
+function ofToken({ id, body }: GraphObject): readonly Need[] {
+  if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
+  const name = textAt(body, "metadata", "annotations", "kubernetes.io/service-account.name");
+  return need({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
+    ...each,
+    countsOutsideGit: true,
+  }));
+}
+
+/** The endpoints controller deletes Endpoints that have no Service of the same name. */
+function ofEndpoints({ id }: GraphObject): readonly Need[] {
+  return need({ ...id, kind: "Service" }, id.name);
 }
 
 function ofClaim(object: GraphObject): readonly Need[] {
