@@ -26,8 +26,9 @@ import { createMetrics } from "./adapters/metrics/create-metrics.ts";
 import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
-import { openStack, type Stack } from "./agent/reconcile/reconciler.ts";
+import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
+import { StackRegistry } from "./agent/siblings/registry.ts";
 import type { Command } from "./cli/arguments/command.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
 import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts";
@@ -64,8 +65,7 @@ const log = createLog({
 /** From the first signal to the end at the latest, in milliseconds; supervisors kill after ten seconds and more. */
 const END_MS = 4_000;
 
-/** The stacks of this process, by name. */
-const family = new Map<string, Stack>();
+const registry = new StackRegistry();
 
 /** One connection to the cluster for all stacks; opened by the first. */
 let connection: ReturnType<typeof connectKubernetes> | undefined;
@@ -217,7 +217,6 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     },
     version,
     sha256,
-    family,
     openRenderers: (each) =>
       openRenderers(each, surroundingsOf(config, each, configFolder), process.env),
     openSibling: (sibling) =>
@@ -227,7 +226,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
         siblingPreview(sibling, to),
       ),
   });
-  return { stack: openStack(setup), lease };
+  return { stack: new Reconciler(setup, registry), lease };
 }
 
 function connect(

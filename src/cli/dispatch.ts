@@ -2,7 +2,7 @@ import { confirmPrune } from "../agent/operations/controls.ts";
 import { previewStack } from "../agent/operations/preview.ts";
 import { readWatchedStatus } from "../agent/operations/status.ts";
 import { syncStack } from "../agent/operations/sync.ts";
-import type { Stack } from "../agent/reconcile/reconciler.ts";
+import type { Reconciler } from "../agent/reconcile/reconciler.ts";
 import type { Problem } from "../core/base/problem.ts";
 import type { StackStatus, StatusDocument } from "../core/documents/status-document.ts";
 import { renderGraph } from "../core/graph/diagram.ts";
@@ -136,7 +136,10 @@ function findConfirmProblems(
 }
 
 /** A confirmation is for what a person has seen: the branch may have moved since. */
-function withWrongCommit({ status: seen, tip, setup }: Stack, commit: string): StackStatus {
+function withWrongCommit(
+  { status: seen, source: { tip }, setup }: Reconciler,
+  commit: string,
+): StackStatus {
   const where = "--confirm-prune";
   const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
   const expected = tip === "" ? "a reachable repository" : tip;

@@ -9,5 +9,10 @@ export interface LeasePort {
 }
 
 export type LeaseState =
-  | { readonly kind: "held"; readonly renewBeforeMs: number }
+  | {
+      readonly kind: "held";
+      readonly renewBeforeMs: number;
+      /** The Lease was not ours until this call, so another process may have written the stack. */
+      readonly isAcquired?: boolean;
+    }
   | { readonly kind: "taken"; readonly holder: string; readonly expiresAtMs: number };

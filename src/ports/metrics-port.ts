@@ -1,5 +1,6 @@
 /** What is counted. Names and labels are stable; label values come from the config and from closed lists, but for `contested`. */
 export interface MetricsPort {
+  passStarted(stack: string): void;
   passEnded(facts: {
     readonly stack: string;
     readonly outcome: "in-sync" | "out-of-sync" | "problem" | "refusal";

@@ -44,10 +44,10 @@ describeReal("The first look at the cluster", () => {
       config: [SELDOM],
     });
     stack.start();
-    await eventually("the agent lists", () => stack.stack.view.followings.size > 0);
+    await eventually("the agent lists", () => stack.stack.cache.watches.all.length > 0);
 
     const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
-    await eventually("the new commit is seen", () => stack.stack.tip === commit);
+    await eventually("the new commit is seen", () => stack.stack.source.tip === commit);
     gate.isOpen = true;
     gate.onChange();
 

@@ -3,8 +3,7 @@ import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { abandonRenders } from "../../src/adapters/render/process/exit.ts";
-import { type PassOutcome, runPass } from "../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../src/agent/source/tracker.ts";
+import type { PassOutcome } from "../../src/agent/reconcile/reconciler.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
 import {
   chart,
@@ -35,8 +34,8 @@ async function withScript(
 }
 
 async function pass({ stack }: FakeStack): Promise<PassOutcome> {
-  await refreshTip(stack);
-  return runPass(stack, { isPreview: false });
+  await stack.source.fetch();
+  return stack.pass();
 }
 
 test("a program sees only its inputs, in a private folder that is then removed", async () => {
@@ -129,8 +128,8 @@ test("a hanging program keeps the last good revision active, and is retried with
   await rename(join(bin, "kustomize"), join(bin, "away"));
   await fake.clock.pass(9_999);
   expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals });
-  await refreshTip(fake.stack);
-  expect(fake.stack.refusals.has("source")).toBe(true);
+  await fake.stack.source.fetch();
+  expect(fake.stack.errors.has("source")).toBe(true);
   await fake.clock.pass(1);
   expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals: [] });
   expect(fake.cluster.writes().join()).not.toContain("delete");
@@ -140,9 +139,9 @@ test("a commit is applied once its missing program is installed", async () => {
   const bin = await folderWith({});
   const fake = openFakeStack(await openRenderStack({ variables: { PATH: bin } }));
   const tip = fake.source.commit(APP);
-  const { status, lookAgainAtMs } = await pass(fake);
+  const { status, requeueAtMs } = await pass(fake);
   expect(status.problems[0]?.what).toMatch(/^kustomize is not installed; get it from https:\S+$/);
-  expect(lookAgainAtMs).toBe(fake.clock.now() + 5_000);
+  expect(requeueAtMs).toBe(fake.clock.now() + 5_000);
   await writeFile(join(bin, "kustomize"), '#!/bin/sh\n/bin/cat "$2/a.yaml"', { mode: 0o700 });
   await fake.clock.pass(5_000);
   expect((await pass(fake)).status).toMatchObject({ revision: tip, problems: [] });

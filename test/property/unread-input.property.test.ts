@@ -2,8 +2,6 @@ import { gzipSync } from "node:zlib";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { runPass } from "../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../src/agent/source/tracker.ts";
 import type { FakeEntry } from "../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../support/agent/fake-stack.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -88,8 +86,8 @@ async function replaceManifest(
   cluster.namespaces.add("shop");
   for (const files of [{ "data.yaml": YAML }, tree, tree]) {
     source.commit({ ...ORDINARY, ".lockstepignore": "store/", ...files });
-    await refreshTip(stack);
-    await runPass(stack, { isPreview: false });
+    await stack.source.fetch();
+    await stack.pass();
   }
   const { orphans, problems } = stack.status;
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "data" };

@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { closeStack } from "../../src/agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { auditMark } from "../support/cluster/audit-log.ts";
 import type { Target } from "../support/cluster/kube-client.ts";
@@ -92,7 +91,7 @@ function configOf({ isRunning, isWatchingAll, rollAtOnce }: Story): readonly str
 
 async function playBurst(play: Play, { act, events }: Burst): Promise<void> {
   const { isRunning } = play.story;
-  if (act === "restart") await closeStack(play.stack.stack);
+  if (act === "restart") await play.stack.stack.close();
   else if (isRunning) play.stack.start();
   await turnKeys(play, act);
   const before = play.state;

@@ -1,8 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { previewStack } from "../../src/agent/operations/preview.ts";
-import { runPass } from "../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../src/agent/source/tracker.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
 import { editObject } from "../support/agent/server-side-apply.ts";
@@ -74,9 +72,9 @@ function edit(fake: FakeStack, made: readonly Edit[]): void {
 /** Passes until one has nothing to do. */
 async function sync(fake: FakeStack): Promise<void> {
   for (let made = 0; made < PASSES_MAX; made += 1) {
-    await refreshTip(fake.stack);
-    const { looksAgain } = await runPass(fake.stack, { isPreview: false });
-    if (!looksAgain) return;
+    await fake.stack.source.fetch();
+    const { requeues } = await fake.stack.pass();
+    if (!requeues) return;
   }
   throw new Error("the stack never rests");
 }

@@ -1,20 +1,11 @@
 import { hash } from "node:crypto";
-import { LRUCache } from "lru-cache";
 import { contentKeys } from "../../src/adapters/digest/create-content-keys.ts";
-import { openView } from "../../src/agent/cache/watches.ts";
-import { openReportDesk } from "../../src/agent/publish/reports.ts";
-import { type PassOutcome, runPass } from "../../src/agent/reconcile/pass.ts";
-import {
-  openStack,
-  type Stack,
-  type StackPorts,
-  type StackSetup,
-} from "../../src/agent/reconcile/reconciler.ts";
-import { makeSetup } from "../../src/agent/runtime/setup.ts";
-import { createWakeUp } from "../../src/agent/runtime/trigger.ts";
+import { type PassOutcome, Reconciler } from "../../src/agent/reconcile/reconciler.ts";
+import { makeSetup, type StackPorts } from "../../src/agent/runtime/setup.ts";
+import { StackRegistry } from "../../src/agent/siblings/registry.ts";
+import type { CheckOut } from "../../src/agent/source/checkout.ts";
+import { SourceError } from "../../src/core/base/errors.ts";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
-import { objectKey } from "../../src/core/object/object-id.ts";
-import { manifestAtKey } from "../../src/core/plan/model/look.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import { FakeLedger } from "../support/agent/fake-ledger.ts";
 import { FakeSource } from "../support/agent/fake-source.ts";
@@ -28,14 +19,12 @@ import { Killed, type SimPort } from "./sim-port.ts";
 export interface SimAgent {
   readonly name: string;
   readonly port: SimPort;
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   /** When this pass last read each object, as the server counts. */
   readonly reads: Map<SimObject, number>;
   /** Whose ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;
-  readonly source: FakeSource;
-  /** So many commits it has seen. */
-  commits: number;
+  readonly source: SimSource;
   /** What it has in force. */
   commit: Commit | undefined;
   /** It has to look again because of what its last pass left. */
@@ -64,54 +53,53 @@ function parseStack(): readonly [SetupInput[0], SetupInput[1]] {
 
 const [config, stackConfig] = parseStack();
 
-/** A stack that nobody uses. Its caches are as large as a large stack needs: making those anew for each process would take a third of the time. */
-let pattern: Stack | undefined;
+/** The commits that a process has fetched, already parsed. */
+class SimSource extends FakeSource {
+  commits: readonly Commit[] = [];
+
+  override async readTree() {
+    return [];
+  }
+
+  override async readCommit() {
+    return { message: "change", author: "someone" };
+  }
+
+  checkOut(revision: string): CheckOut {
+    const desired = this.commits.find((each) => each.revision === revision)?.desired;
+    if (desired === undefined) throw new SourceError("lost-commit", `${revision} is lost`);
+    return { ok: true, value: { desired, lints: [], leftOut: [], unknownKinds: [] } };
+  }
+}
 
 /** A process that knows nothing yet. */
 export function startAgent(
   process: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
   clock: ClockPort,
 ): SimAgent {
-  const source = new FakeSource();
+  const source = new SimSource();
   const setup = makeSetup(config, stackConfig, {
     ports: portsOf({ port: process.port, source }, clock),
     openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
     sha256: (text) => hash("sha256", text, "base64url"),
-    family: new Map(),
     openSibling: () => source,
   });
-  const stack = openSimStack(setup, () => {
-    agent.looksAgain = true;
+  const stack = new Reconciler(setup, new StackRegistry(), {
+    checkOut: async (commit) => source.checkOut(commit),
   });
+  stack.queue.requestPass = () => {
+    agent.looksAgain = true;
+  };
   const agent: SimAgent = {
     ...process,
     stack,
     source,
-    commits: 0,
     commit: undefined,
     looksAgain: true,
     lookAgainAtMs: undefined,
   };
   return agent;
-}
-
-function openSimStack(setup: StackSetup, onRing: () => void): Stack {
-  pattern ??= openStack(setup);
-  const wakeUp = { ...createWakeUp(), ring: onRing };
-  return {
-    ...pattern,
-    setup,
-    wakeUp,
-    view: openView(() => wakeUp.ring()),
-    refusals: new Map(),
-    desk: openReportDesk(),
-    earlier: new LRUCache({ max: 400 }),
-    probes: new LRUCache({ max: 100 }),
-    versions: new LRUCache({ max: 100 }),
-    dryRuns: new LRUCache({ max: 100 }),
-    sourceReads: new LRUCache({ max: 100 }),
-  };
 }
 
 function portsOf(
@@ -126,6 +114,7 @@ function portsOf(
     clock,
     log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
     metrics: {
+      passStarted: nothing,
       passEnded: nothing,
       written: nothing,
       driftFound: nothing,
@@ -144,19 +133,11 @@ function nothing(): void {
 /** The agent sees the branch's tip, and every commit before it as in a clone. */
 export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
   const tip = commits.at(-1);
-  if (tip === undefined || agent.commit === tip) return;
-  for (const commit of commits.slice(agent.commits)) {
-    for (const manifest of commit.manifests) {
-      const key = manifestAtKey(objectKey(manifest.id), commit.revision);
-      agent.stack.earlier.set(key, manifest);
-    }
-  }
-  agent.commits = commits.length;
+  if (tip === undefined) return;
+  agent.source.commits = [...commits];
   agent.commit = tip;
   agent.source.tip = tip.revision;
-  agent.stack.tip = tip.revision;
-  agent.stack.desired = tip.desired;
-  agent.stack.inputs.activate(tip.desired, agent.stack.inputs.current);
+  agent.stack.source.observeTip(tip.revision);
 }
 
 /** One whole pass of the real code. @returns `undefined` when the process was killed in it. */
@@ -164,9 +145,9 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
   agent.port.deliver();
   agent.looksAgain = false;
   try {
-    const outcome = await runPass(agent.stack, { isPreview: false });
-    agent.looksAgain ||= outcome.looksAgain;
-    agent.lookAgainAtMs = outcome.lookAgainAtMs;
+    const outcome = await agent.stack.pass();
+    agent.looksAgain ||= outcome.requeues;
+    agent.lookAgainAtMs = outcome.requeueAtMs;
     return outcome;
   } catch (error) {
     if (!(error instanceof Killed)) throw error;

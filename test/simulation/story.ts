@@ -1,5 +1,5 @@
-import { forgetParent } from "../../src/agent/leader/elector.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
+import { setLeader } from "../support/agent/leadership.ts";
 import { type Commit, drawRoles } from "./commit.ts";
 import { type Dice, takeDice } from "./dice.ts";
 import { Hazards } from "./hazards.ts";
@@ -141,7 +141,7 @@ export class Story {
     agent.reads.clear();
     agent.transferred.clear();
     this.#passes += 1;
-    this.#stage.say(() => `pass of ${agent.name} at ${agent.stack.tip.slice(0, 6)}`);
+    this.#stage.say(() => `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}`);
     const faults = this.#witness.faults.length;
     const outcome = await passOnce(agent);
     for (const fault of this.#witness.faults.slice(faults)) this.#stage.say(() => `FAULT ${fault}`);
@@ -153,8 +153,8 @@ export class Story {
   }
 
   #takeLease(next: SimAgent): void {
-    next.stack.isHolder = true;
-    forgetParent(next.stack);
+    setLeader(next.stack, true);
+    next.stack.state.invalidate();
     next.looksAgain = true;
   }
 
@@ -202,7 +202,7 @@ export class Story {
     // An apply that follows the transfer of ownership is the second half of what was begun before.
     const isBegun = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
-    if (isBegun || (stack.isHolder && stack.tip === commit?.revision)) return;
+    if (isBegun || (stack.elector.isLeader && stack.source.tip === commit?.revision)) return;
     this.#witness.faults.push(`o${object.role.index}: a write begins after it was superseded`);
   }
 
@@ -225,8 +225,8 @@ export class Story {
     else if (this.#server.find(key) !== undefined) {
       // Beyond the look at the repository: the pass goes on with the commit that it has taken.
       commitSome(this.#stage, { isSatisfiable: true, isGood: true });
-      agent.stack.tip = this.#commits.at(-1)?.revision ?? "";
-      agent.source.tip = agent.stack.tip;
+      agent.stack.source.observeTip(this.#commits.at(-1)?.revision ?? "");
+      agent.source.tip = agent.stack.source.tip;
     }
   }
 
@@ -234,7 +234,7 @@ export class Story {
     const [old, standby] = this.#agents;
     if (old === undefined) return;
     const next = standby ?? this.#start();
-    old.stack.isHolder = false;
+    setLeader(old.stack, false);
     this.#takeLease(next);
     this.#agents = [next, old];
     this.#stage.say(() => `the Lease moves to ${next.name}`);

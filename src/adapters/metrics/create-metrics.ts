@@ -22,8 +22,24 @@ export function createMetrics(): ScrapedMetrics {
   });
   const contestedOf = new Map<string, readonly ContestedLabels[]>();
   const phasesOf = new Map<string, ReadonlySet<string>>();
+  const passStartsMs = new Map<string, number>();
+  const passAge: Gauge<"stack"> = new Gauge({
+    name: "lockstep_pass_age_seconds",
+    help: "Age of the running pass in seconds, or 0 between passes",
+    labelNames: ["stack"],
+    registers: [registry],
+    collect() {
+      for (const [stack, atMs] of passStartsMs)
+        passAge.set({ stack }, (performance.now() - atMs) / 1000);
+    },
+  });
   return {
+    passStarted(stack) {
+      passStartsMs.set(stack, performance.now());
+    },
     passEnded({ stack, outcome, durationMs }) {
+      passStartsMs.delete(stack);
+      passAge.set({ stack }, 0);
       instruments.passes.inc({ stack, outcome });
       instruments.duration.observe({ stack }, durationMs / 1000);
     },

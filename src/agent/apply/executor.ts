@@ -1,183 +1,224 @@
-import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { idOf } from "../../core/object/live-object.ts";
+import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
-import type { Plan, WriteStep } from "../../core/plan/model/plan.ts";
-import type { StepResult } from "../../core/status/summary.ts";
-import { rememberDeleted, rememberWritten } from "../cache/watches.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { warnOfRewrite } from "../source/tracker.ts";
-import { extendParent, mayWrite, readStackParent, recordHooks } from "../state/store.ts";
-import { executeAnswers, executeDeletes, executePlan, type StepOutcome } from "./steps.ts";
+import type {
+  AnswerStep,
+  ObjectPlan,
+  OrphanPlan,
+  Plan,
+  WriteStep,
+} from "../../core/plan/model/plan.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+import {
+  countWrites,
+  executeAnswers,
+  executeSteps,
+  type Outcome,
+  SKIPPED,
+  type Step,
+  type StepOptions,
+} from "./steps.ts";
 
-/** What became of a plan's steps. */
-export interface Acted {
-  readonly writes: readonly StepOutcome[];
-  readonly deletes: ReadonlyMap<ObjectKey, StepResult>;
-  /** Of requests on live objects. */
-  readonly answers: ReadonlyMap<ObjectKey, Learned>;
-}
-
-export const NOT_ACTED: Acted = { writes: [], deletes: new Map(), answers: new Map() };
-
-/** A step that was begun. */
+/** A step that was started. */
 export interface PassStep {
   readonly id: string;
   readonly why: WriteStep["why"] | "prune" | "answer";
   readonly kind: "written" | "conflict" | "refused";
 }
 
-/** What became of one step, with the object as it was written. */
-export type Learned = StepResult & { readonly object?: JsonObject };
+export interface Execution {
+  /** For an object whose slow write has just ended, this has the plan that the write came from. */
+  readonly plan: Plan;
+  /** For every step of the plan. */
+  readonly results: ReadonlyMap<ObjectKey, Outcome>;
+  /** For revert requests. */
+  readonly answers: ReadonlyMap<ObjectKey, Outcome>;
+  readonly steps: readonly PassStep[];
+  /** Requests that changed something. */
+  readonly writes: number;
+  /** A step was done, lost a race or was left for the next pass. */
+  readonly isMoving: boolean;
+}
 
-/** Executes the steps of a plan. The parent names every kind and namespace, and the commit, before anything is written. */
-export async function actOnPlan(stack: Stack, plan: Plan, desired: Desired): Promise<Acted> {
-  await warnOfRewrite(stack);
-  await readStackParent(stack);
-  if (!mayWrite(stack)) return NOT_ACTED;
-  const hasWrites = plan.objects.some(({ step }) => step !== undefined);
-  await stack.inputs.record(hasWrites);
-  const isRecorded = await recordHooks(stack, plan, isCurrent(stack, plan));
-  const { concurrency, ports } = stack.setup;
+interface Parts {
+  readonly state: StateStore;
+  readonly source: Pick<SourceTracker, "inputs" | "isCurrent">;
+  readonly cache: Pick<ClusterCache, "noteWritten" | "noteDeleted">;
+  readonly requests: SlowRequests;
+}
 
-  if (!hasWrites && !hasOthers(plan)) return NOT_ACTED;
-  if (hasWrites) {
-    const ids = [...desired.manifests, ...plan.orphans.map(({ ref }) => ref)].map(({ id }) => id);
-    await extendParent(stack, { ids, revision: plan.revision });
+interface SlowWrite {
+  readonly object: ObjectPlan | undefined;
+  readonly orphan: OrphanPlan | undefined;
+  /** `undefined` while the request runs. */
+  readonly outcome: Outcome | undefined;
+}
+
+type Sent = Pick<Execution, "results" | "answers">;
+
+const NOTHING_SENT: Sent = { results: new Map(), answers: new Map() };
+
+/** Executes plans, and follows slow writes until their outcome can be recorded. */
+export class Executor {
+  readonly #setup: StackSetup;
+  readonly #parts: Parts;
+  readonly #slow = new Map<ObjectKey, SlowWrite>();
+  #isWriting = false;
+
+  constructor(setup: StackSetup, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
   }
-  const options = {
-    cluster: ports.cluster,
-    concurrency,
-    mayWrite: () => isRecorded && mayWrite(stack) && isCurrent(stack, plan),
+
+  get isWriting(): boolean {
+    return this.#isWriting;
+  }
+
+  /** Objects that must be held, because the outcome of a write to them has not been recorded. */
+  get slowKeys(): readonly ObjectKey[] {
+    return [...this.#slow.keys()];
+  }
+
+  /** @param scope The kinds and namespaces in Git. @throws {ClusterError} if the state cannot be recorded. */
+  async execute(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<Execution> {
+    this.#isWriting = hasSteps(plan);
+    const sent = await this.#send(plan, scope, isLeader).finally(() => {
+      this.#isWriting = false;
+    });
+    const ended = new Map([...this.#slow].filter(([, { outcome }]) => outcome !== undefined));
+    const merged = withEarlierPlans(plan, ended);
+    const results = new Map<ObjectKey, Outcome>();
+    const steps: PassStep[] = [];
+    let writes = 0;
+    for (const { step } of [...merged.active, ...merged.orphans]) {
+      if (step === undefined) continue;
+      const key = objectKey(step.ref.id);
+      const outcome = ended.get(key)?.outcome ?? sent.results.get(key) ?? SKIPPED;
+      results.set(key, outcome);
+      steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
+      writes += countWrites(step, outcome);
+    }
+    for (const [key, outcome] of sent.answers) {
+      steps.push(...describeStep(key, "answer", outcome));
+      if (outcome.kind === "written") writes += 1;
+    }
+    for (const key of ended.keys()) this.#slow.delete(key);
+    const isMoving =
+      ended.size > 0 ||
+      [...sent.results.values(), ...sent.answers.values()].some(({ kind }) => kind !== "refused");
+    return { plan: merged, results, answers: sent.answers, steps, writes, isMoving };
+  }
+
+  async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<Sent> {
+    const { source, state } = this.#parts;
+    if (isLeader()) await state.read();
+    if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
+    function mayWrite(): boolean {
+      return isLeader() && state.allowsWrites && source.isCurrent(plan.revision);
+    }
+    const steps = plan.active.flatMap(({ step }) => step ?? []);
+    await source.inputs.record(steps.length > 0);
+    const orphans = scopeOf(
+      plan.orphans.map(({ ref }) => ref.id),
+      this.#setup.parent.namespace,
+    );
+    const isRecorded = await state.writeAhead(
+      {
+        revision: plan.revision,
+        scope: steps.length > 0 ? uniteScopes(scope, orphans) : undefined,
+        hooks: plan.hookState,
+      },
+      mayWrite,
+    );
+    if (!hasSteps(plan)) return NOTHING_SENT;
+    const options: StepOptions = {
+      cluster: this.#setup.ports.cluster,
+      concurrency: this.#setup.concurrency,
+      mayWrite: () => isRecorded && mayWrite(),
+      send: async (step, request) => this.#sendStep(plan, step, request),
+    };
+    const written = await executeSteps(steps, options);
+    const answers = await executeAnswers(plan.active, written, options);
+    const deleted = await executeSteps(
+      plan.orphans.flatMap(({ step }) => step ?? []),
+      options,
+    );
+    return { results: new Map([...written, ...deleted]), answers };
+  }
+
+  async #sendStep(
+    plan: Plan,
+    step: Step | AnswerStep,
+    request: () => Promise<Outcome>,
+  ): Promise<Outcome | undefined> {
+    const key = objectKey(step.ref.id);
+    let late: Outcome | undefined;
+    const outcome = await this.#parts.requests.run({
+      keys: [key],
+      send: async () => this.#note(key, step, await request()),
+      onLate: (result) => {
+        late = result;
+      },
+    });
+    if (outcome === undefined && "after" in step) {
+      this.#slow.set(key, {
+        object: plan.active.find((each) => each.step === step),
+        orphan: plan.orphans.find((each) => each.step === step),
+        get outcome() {
+          return late;
+        },
+      });
+    }
+    return outcome;
+  }
+
+  #note(key: ObjectKey, step: Step | AnswerStep, outcome: Outcome): Outcome {
+    const { config, ports } = this.#setup;
+    if (outcome.object !== undefined) this.#parts.cache.noteWritten(key, outcome.object);
+    if (outcome.kind === "deleted") this.#parts.cache.noteDeleted(key);
+    if ("after" in step) {
+      const count = countWrites(step, outcome);
+      const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
+      if (count > 0)
+        ports.metrics.written({
+          stack: config.name,
+          verb: outcome.kind === "deleted" ? "delete" : verb,
+          count,
+        });
+    } else if (outcome.kind === "written") {
+      ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
+    } else if (outcome.kind === "refused") {
+      const { code, message } = outcome.refusal;
+      ports.log.warn(`cannot complete the revert request: ${message}`, { id: key, code });
+    }
+    return outcome;
+  }
+}
+
+function hasSteps({ active, orphans }: Plan): boolean {
+  return (
+    active.some(({ step, answer }) => (step ?? answer) !== undefined) ||
+    orphans.some(({ step }) => step !== undefined)
+  );
+}
+
+/** With its original plan, a slow write is remembered and reported like any other. */
+function withEarlierPlans(plan: Plan, ended: ReadonlyMap<ObjectKey, SlowWrite>): Plan {
+  if (ended.size === 0) return plan;
+  function replace(each: ObjectPlan): ObjectPlan {
+    return ended.get(objectKey(each.ref.id))?.object ?? each;
+  }
+  return {
+    ...plan,
+    objects: plan.objects.map(replace),
+    active: plan.active.map(replace),
+    orphans: plan.orphans.map((each) => ended.get(objectKey(each.ref.id))?.orphan ?? each),
   };
-  const writes = await executePlan(plan, options);
-  const answers = await executeAnswers(plan, writes, options);
-  const acted = { writes, answers, deletes: await executeDeletes(plan, options) };
-  noteWrites(stack, acted);
-  return acted;
 }
 
-function hasOthers({ objects, orphans }: Plan): boolean {
-  return (
-    orphans.some(({ step }) => step !== undefined) ||
-    objects.some(({ answer }) => answer !== undefined)
-  );
-}
-
-function noteWrites(stack: Stack, { writes, deletes, answers }: Acted): void {
-  const { config, ports } = stack.setup;
-  for (const outcome of writes) {
-    if (outcome.kind === "deleted") rememberDeleted(stack.view, objectKey(outcome.step.ref.id));
-    if (isHalfDone(outcome)) {
-      ports.metrics.written({ stack: config.name, verb: "transfer", count: 1 });
-    }
-    if (outcome.kind !== "written") continue;
-    rememberWritten(stack.view, outcome.step.ref, outcome.object);
-    const verb = outcome.writes > 1 ? "transfer" : "apply";
-    ports.metrics.written({ stack: config.name, verb, count: outcome.writes });
-  }
-  noteAnswers(stack, answers);
-  for (const [key, { kind }] of deletes) if (kind === "deleted") rememberDeleted(stack.view, key);
-  const remade = writes.filter(({ kind }) => kind === "deleted").length;
-  const count = countPruned(deletes) + remade;
-  if (count > 0) ports.metrics.written({ stack: config.name, verb: "delete", count });
-}
-
-function noteAnswers({ setup, view }: Stack, answers: Acted["answers"]): void {
-  const { config, ports } = setup;
-  for (const [id, answer] of answers) {
-    if (answer.kind === "refused") {
-      const { code, message } = answer.refusal;
-      ports.log.warn(`cannot complete the revert request: ${message}`, { id, code });
-    }
-    if (answer.kind !== "written" || answer.object === undefined) continue;
-    const { object } = answer;
-    const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-    rememberWritten(view, ref, object);
-    ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
-  }
-}
-
-/** A newer tip that was found good supersedes; one with problems leaves the revision in force. */
-function isCurrent(stack: Stack, plan: Plan): boolean {
-  // At a change of hands what was in force is forgotten.
-  if (stack.desired?.revision !== plan.revision) return false;
-  return (
-    stack.tip === "" ||
-    stack.tip === plan.revision ||
-    stack.tip === stack.refusedTip ||
-    stack.refusals.has("source")
-  );
-}
-
-/** What became of each step; one that was not even begun, as while another process holds the stack, was skipped. */
-export function resultsOf(plan: Plan, { writes, deletes }: Acted): ReadonlyMap<ObjectKey, Learned> {
-  const planned = [...plan.objects, ...plan.orphans];
-  const skipped = planned.flatMap(({ ref, step }): readonly [ObjectKey, Learned][] =>
-    step === undefined ? [] : [[objectKey(ref.id), { kind: "skipped" }]],
-  );
-  const written = writes.map((each) => [objectKey(each.step.ref.id), resultOf(each)] as const);
-  return new Map([...skipped, ...written, ...deletes]);
-}
-
-function resultOf(outcome: StepOutcome): Learned {
-  switch (outcome.kind) {
-    case "written":
-      return { kind: "written", object: outcome.object };
-    case "refused":
-      return { kind: "refused", refusal: outcome.refusal, isHalfDone: outcome.isHalfDone };
-    case "conflict":
-      return { kind: "conflict", isHalfDone: outcome.isHalfDone };
-    case "deleted":
-    case "skipped":
-      return { kind: outcome.kind };
-  }
-}
-
-/** The steps that were begun. */
-export function listSteps({ writes, deletes, answers }: Acted): readonly PassStep[] {
-  const written = writes.flatMap(({ kind, step }) =>
-    passStep({ id: objectKey(step.ref.id), why: step.why, kind }),
-  );
-  const deleted = [...deletes].flatMap(([id, { kind }]) => passStep({ id, why: "prune", kind }));
-  const answered = [...answers].flatMap(([id, { kind }]) => passStep({ id, why: "answer", kind }));
-  return [...written, ...answered, ...deleted];
-}
-
-function passStep(
-  step: Pick<PassStep, "id" | "why"> & { readonly kind: StepResult["kind"] },
-): readonly PassStep[] {
-  const { kind } = step;
-  if (kind === "skipped") return [];
-  return [{ ...step, kind: kind === "deleted" ? "written" : kind }];
-}
-
-function countPruned(deletes: Acted["deletes"]): number {
-  return [...deletes.values()].filter(({ kind }) => kind === "deleted").length;
-}
-
-/** Ownership was transferred, and the apply did not come to pass. */
-function isHalfDone(outcome: StepOutcome): boolean {
-  return (outcome.kind === "conflict" || outcome.kind === "refused") && outcome.isHalfDone;
-}
-
-function writesOf(outcome: StepOutcome): number {
-  if (outcome.kind === "written") return outcome.writes;
-  return outcome.kind === "deleted" || isHalfDone(outcome) ? 1 : 0;
-}
-
-/** Requests that changed something. */
-export function countWrites({ writes, deletes, answers }: Acted): number {
-  const written = writes.reduce((sum, each) => sum + writesOf(each), 0);
-  const answered = [...answers.values()].filter(({ kind }) => kind === "written").length;
-  return written + answered + countPruned(deletes);
-}
-
-/** Something was written, lost a race, or could not be judged. */
-export function isMoving(plan: Plan, { writes, deletes, answers }: Acted): boolean {
-  return (
-    writes.some((each) => each.kind !== "refused") ||
-    [...answers.values(), ...deletes.values()].some((each) => each.kind !== "refused") ||
-    plan.objects.some((each) => each.isUnsettled)
-  );
+function describeStep(id: string, why: PassStep["why"], { kind }: Outcome): readonly PassStep[] {
+  return kind === "skipped" ? [] : [{ id, why, kind: kind === "deleted" ? "written" : kind }];
 }

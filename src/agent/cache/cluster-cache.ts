@@ -1,11 +1,14 @@
+import { isDeepStrictEqual } from "node:util";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
 import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { idOf, labelOf } from "../../core/object/live-object.ts";
+import { labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import {
   apiVersionOf,
   groupOf,
+  type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
@@ -13,234 +16,387 @@ import {
 } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
-import type { SourceView } from "../../core/restart/source-view.ts";
+import type { SourceReading } from "../../core/restart/source-view.ts";
 import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
-import type { Selection } from "../../ports/cluster-port.ts";
-import { NO_FACTS } from "../planning/cluster-queries.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import type { Following } from "../../ports/cluster-port.ts";
+import { put, reuse, toggle } from "../runtime/collections.ts";
 import {
-  chooseSelections,
-  memberSelection,
-  memberSets,
+  isMemberSelection,
+  type KindAtVersion,
+  kindKeyOf,
+  memberLabel,
   namedSelection,
-  uniqueRefs,
+  scopeOfKey,
 } from "../runtime/selections.ts";
-import { noticeLostParent, noticeParent, parentRef } from "../state/store.ts";
-import { readAutoscalers, selectAutoscalers } from "./autoscalers.ts";
-import { keysSelection, takeKeys } from "./digest-keys.ts";
-import {
-  findMemberKinds,
-  findUnseen,
-  type MemberKind,
-  type MemberScope,
-  noteGoneKinds,
-  type Unseen,
-} from "./member-kinds.ts";
-import { findPods } from "./pods.ts";
-import { readSources, selectSources } from "./references.ts";
-import {
-  findEdits,
-  findSighting,
-  followSelections,
-  forgetOthers,
-  selectionKey,
-  unseenWrites,
-  waitForFirstLists,
-} from "./watches.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { StateStore } from "../state/store.ts";
+import { Autoscalers } from "./autoscalers.ts";
+import { DigestKeys } from "./digest-keys.ts";
+import { listMembers, MemberKinds } from "./member-kinds.ts";
+import { PodIndex, podSelections } from "./pods.ts";
+import { References } from "./references.ts";
+import { Responses } from "./responses.ts";
+import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
+import { Watches } from "./watches.ts";
 
-/** What the watch cache says of everything that a decision about the stack may need. */
-export interface Observed extends Unseen {
-  readonly sightings: Map<ObjectKey, Sighting>;
-  readonly readings: Map<ObjectKey, RolloutReading>;
-  /** How Jobs were when they were deleted. */
-  readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
-  /** What single writes took away or put there. */
-  readonly edits: ReadonlyMap<ObjectKey, SeenHistory>;
-  readonly members: ReadonlySet<ObjectKey>;
-  readonly autoscalers: Look["autoscalers"];
-  readonly sources: SourceView | undefined;
+/** Objects that are watched by name: targets outside the stack, and objects in Git that are not members yet. */
+const NAMED_MAX = 500;
+
+/** Nothing can be expected of the status of a kind that is not served. */
+export const NO_FACTS: KindFacts = {
+  hasStatusSubresource: false,
+  declaresObservedGeneration: false,
+};
+
+/** The cluster as the watches show it. The maps are updated in place, and only by `observe`. */
+export interface Observed
+  extends Pick<
+    Look,
+    | "sightings"
+    | "readings"
+    | "gone"
+    | "edits"
+    | "members"
+    | "autoscalers"
+    | "sources"
+    | "unlisted"
+    | "unlistable"
+  > {
+  readonly index: RevisionIndex;
+  /** The objects whose entries changed since the previous observation. */
+  readonly changed: ReadonlySet<ObjectKey>;
 }
 
-/** Looks at the cluster through what is followed. Sends requests only for selections and kinds that are new. */
-export async function observeStack(
-  stack: Stack,
-  desired: Desired,
-  mayCreateKeys: boolean,
-): Promise<Observed> {
-  // Of the very revision: while this looks, another stack may have it read anew.
-  const unknown = stack.unknownKinds;
-  const { kinds, unserved, resolved } = await findMemberKinds(stack, desired);
-  const outer = await findOuterTargets(stack, desired);
-  const parent = parentRef(stack);
-  const named = uniqueRefs([parent, ...outer, ...stack.strangers]);
-  await follow(stack, desired, { kinds, named });
-  const seen = findSighting(stack.view, parent, [namedSelection(parent)]);
-  if (seen?.kind === "present") noticeParent(stack, seen.object);
-  else noticeLostParent(stack, stack.view.followings.get(selectionKey(namedSelection(parent))));
-  const facts = await findFacts(stack, [...kinds, ...outer.map(kindOfRef)]);
-  const scope = { desired, kinds, unserved, resolved, unknown, named, facts };
-  await noteGoneKinds(stack, scope);
-  const sources = await lookAtSources(stack, desired, mayCreateKeys);
-  return { ...readView(stack, scope), sources };
+interface ObserveOptions {
+  readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
+  /** Objects to watch by name. */
+  readonly unmanaged: readonly ObjectRef[];
+  readonly mayWrite: boolean;
 }
 
-/** Targets of edges that Git does not have: their status gates, they are never written. */
-async function findOuterTargets(stack: Stack, desired: Desired): Promise<readonly ObjectRef[]> {
-  const inGit = new Set(desired.manifests.map((each) => objectKey(each.id)));
-  const targets = desired.graph.edges
-    .filter((edge) => !edge.informational && !inGit.has(objectKey(edge.target)))
-    .map((edge) => edge.target);
-  const refs: ObjectRef[] = [];
-  for (const id of targets) {
-    // oxlint-disable-next-line no-await-in-loop -- answered from cached discovery
-    const served = await stack.setup.ports.cluster.findKind({ group: id.group, kind: id.kind });
-    const version = served?.version ?? "v1";
-    refs.push({ id, apiVersion: apiVersionOf({ group: id.group, version }) });
+/** The observed state of one stack. An observation costs in proportion to the keys in the work queue. */
+export class ClusterCache {
+  readonly watches: Watches;
+  readonly kinds: MemberKinds;
+  readonly #setup: StackSetup;
+  readonly #state: StateStore;
+  readonly #queue: WorkQueue;
+  readonly #autoscalers: Autoscalers;
+  readonly #references: References;
+  readonly #digestKeys: DigestKeys;
+  readonly #responses = new Responses();
+  readonly #pods = new PodIndex();
+  readonly #sightings = new Map<ObjectKey, Sighting>();
+  readonly #readings = new Map<ObjectKey, RolloutReading>();
+  readonly #gone = new Map<ObjectKey, JsonObject>();
+  readonly #edits = new Map<ObjectKey, SeenHistory>();
+  readonly #members = new Set<ObjectKey>();
+  readonly #orphans = new Set<ObjectKey>();
+  /** By `apiVersion/kind`. */
+  readonly #facts = new Map<string, KindFacts>();
+  /** Keys to read again at the next observation, without requesting one. */
+  readonly #dirty = new Set<ObjectKey>();
+  #named: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
+  #revision: { readonly desired: Desired; readonly index: RevisionIndex } | undefined;
+  #needsResync = true;
+  #version = 0;
+
+  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue) {
+    this.#setup = setup;
+    this.#state = state;
+    this.#queue = queue;
+    this.watches = new Watches(setup.ports, queue);
+    this.kinds = new MemberKinds(setup.ports, state, this.watches);
+    this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches);
+    this.#references = new References(setup, this.watches);
+    this.#digestKeys = new DigestKeys(setup);
   }
-  return uniqueRefs(refs);
-}
 
-async function follow(
-  stack: Stack,
-  desired: Desired,
-  wanted: { readonly kinds: readonly MemberKind[]; readonly named: readonly ObjectRef[] },
-): Promise<void> {
-  const { cluster, clock } = stack.setup.ports;
-  const outerBodies = wanted.named.map(bodyOfRef);
-  const selections = chooseSelections({
-    kinds: wanted.kinds,
-    sets: memberSets(stack),
-    named: wanted.named,
-    bodies: [...desired.manifests.map((each) => each.body), ...outerBodies],
-  });
-  const autoscalers = await selectAutoscalers(stack, desired);
-  const sources = selectSources(stack, desired);
-  const keys = sources.length === 0 ? [] : [keysSelection(stack)];
-  followSelections(stack.view, [...selections, ...autoscalers, ...sources, ...keys], cluster);
-  await waitForFirstLists(stack.view, clock);
-}
-
-async function findFacts(
-  stack: Stack,
-  kinds: readonly MemberKind[],
-): Promise<ReadonlyMap<string, KindFacts>> {
-  const facts = new Map<string, KindFacts>();
-  for (const each of kinds) {
-    // oxlint-disable-next-line no-await-in-loop -- answered from cached discovery
-    const served = await stack.setup.ports.cluster.findKind(kindOf(each));
-    facts.set(`${each.apiVersion}/${each.kind}`, served?.facts ?? NO_FACTS);
+  /** `undefined` before the first observation. */
+  get readings(): Look["readings"] | undefined {
+    return this.#version === 0 ? undefined : this.#readings;
   }
-  return facts;
-}
 
-interface ViewScope extends MemberScope {
-  readonly named: readonly ObjectRef[];
-  readonly facts: ReadonlyMap<string, KindFacts>;
-}
-
-async function lookAtSources(
-  stack: Stack,
-  desired: Desired,
-  mayCreateKeys: boolean,
-): Promise<SourceView | undefined> {
-  if (selectSources(stack, desired).length === 0) return undefined;
-  return readSources(stack, desired, await takeKeys(stack, mayCreateKeys));
-}
-
-function readView(stack: Stack, scope: ViewScope): Omit<Observed, "sources"> {
-  const sightings = new Map<ObjectKey, Sighting>();
-  const refs = [
-    ...scope.desired.manifests.map(({ id, apiVersion }) => ({ id, apiVersion })),
-    ...scope.named,
-  ];
-  for (const ref of refs) {
-    const selections = [
-      ...memberSelections(stack, { apiVersion: ref.apiVersion, kind: ref.id.kind }),
-      namedSelection(ref),
-    ];
-    const sighting = findSighting(stack.view, ref, selections);
-    if (sighting !== undefined) sightings.set(objectKey(ref.id), sighting);
+  /** Members that are not in Git. */
+  get orphans(): ReadonlySet<ObjectKey> {
+    return this.#orphans;
   }
-  const members = addMembers(stack, scope, sightings);
-  forgetOthers(stack.view, sightings);
-  return {
-    sightings,
-    readings: readRollouts(stack, sightings, scope.facts),
-    gone: findGone(stack),
-    edits: findEdits(stack.view),
-    members,
-    ...findUnseen(stack, scope),
-    autoscalers: readAutoscalers(stack),
-  };
-}
 
-/** The members, with those that we wrote and no watch shows yet; those that Git does not have are added to the sightings. */
-function addMembers(
-  stack: Stack,
-  scope: ViewScope,
-  sightings: Map<ObjectKey, Sighting>,
-): ReadonlySet<ObjectKey> {
-  const members = new Set<ObjectKey>();
-  const inGit = new Set(scope.desired.manifests.map((each) => objectKey(each.id)));
-  const { rules } = stack.setup;
-  for (const selection of scope.kinds.flatMap((kind) => memberSelections(stack, kind))) {
-    const following = stack.view.followings.get(selectionKey(selection));
-    for (const [key, object] of following?.state().objects ?? []) {
-      if (!isMember(object, rules)) continue;
-      members.add(key);
-      if (!inGit.has(key)) sightings.set(key, { kind: "present", object });
+  /** Grows with each observation that finds a change. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Sends requests only for new watches and unknown kinds. @throws {ClusterError} */
+  async observe(desired: Desired, options: ObserveOptions): Promise<Observed> {
+    const index = this.#indexOf(desired);
+    await this.#watch(index, options);
+    const stateWatch = this.watches.stateOf(namedSelection(this.#state.ref));
+    const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
+    if (state !== undefined) this.#state.noticeUpdate(state);
+    else if (stateWatch !== undefined) this.#state.noticeAbsence(stateWatch);
+    await this.kinds.findGone();
+    const keys =
+      index.references.length === 0
+        ? undefined
+        : await this.#digestKeys.read(this.watches, options.mayWrite);
+    // Nothing below waits, so all parts show the same moment.
+    const changed = this.#refresh(index);
+    if (changed.size > 0 || this.#version === 0) this.#version += 1;
+    return {
+      index,
+      changed,
+      sightings: this.#sightings,
+      readings: this.#readings,
+      gone: this.#gone,
+      edits: this.#edits,
+      members: this.#members,
+      autoscalers: this.#autoscalers.read(),
+      ...this.kinds.findUnlisted(),
+      ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
+    };
+  }
+
+  noteWritten(key: ObjectKey, object: JsonObject): void {
+    this.#responses.noteWritten(key, object);
+  }
+
+  noteDeleted(key: ObjectKey): void {
+    this.#responses.noteDeleted(key);
+  }
+
+  noteAbsent(key: ObjectKey): void {
+    this.#responses.noteAbsent(key);
+    this.#dirty.add(key);
+  }
+
+  /** @param reading `undefined` while the read is slow. */
+  noteReference(key: ObjectKey, reading: SourceReading | undefined): void {
+    this.#references.noteRead(key, reading);
+    this.#dirty.add(key);
+  }
+
+  /** A kind that leaves the inventory is never pruned again, so a fresh LIST has to confirm that it is empty. */
+  async mayHaveMembers(kind: string): Promise<boolean> {
+    if (this.kinds.gone.has(kind)) return false;
+    const { ports, rules } = this.#setup;
+    const lists = this.watches.all.filter(
+      ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
+    );
+    if (lists.length === 0 || lists.some((each) => each.state().kind !== "synced")) return true;
+    if (
+      [...this.#orphans, ...this.#responses.written.keys()].some(
+        (key) => scopeOfKey(key).kind === kind,
+      )
+    )
+      return true;
+    try {
+      return (await listMembers(ports.cluster, rules, kind)).length > 0;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      return true;
     }
   }
-  for (const [key, object] of unseenWrites(stack.view)) {
-    if (!isMember(object, rules)) continue;
-    members.add(key);
-    if (!inGit.has(key)) sightings.set(key, { kind: "present", object });
-  }
-  return members;
-}
 
-function memberSelections(stack: Stack, kind: MemberKind): readonly Selection[] {
-  return memberSets(stack).map((set) => memberSelection(kind, set));
-}
-
-function findGone({ view }: Stack): ReadonlyMap<ObjectKey, JsonObject> {
-  return new Map([...view.followings.values()].flatMap((each) => [...each.state().gone]));
-}
-
-function readRollouts(
-  stack: Stack,
-  sightings: ReadonlyMap<ObjectKey, Sighting>,
-  facts: ReadonlyMap<string, KindFacts>,
-): Map<ObjectKey, RolloutReading> {
-  const readings = new Map<ObjectKey, RolloutReading>();
-  const readAtMs = stack.setup.ports.clock.now();
-  for (const [key, sighting] of sightings) {
-    if (sighting.kind !== "present") continue;
-    const { object } = sighting;
-    const { kind } = idOf(object);
-    readings.set(key, {
-      object,
-      ...findPods(stack.view, object),
-      facts: facts.get(`${textAt(object, "apiVersion") ?? ""}/${kind}`) ?? NO_FACTS,
-      readAtMs,
-      source: "cache",
+  /** Whether a member may still carry an earlier name of the stack. */
+  hasEarlierMembers(): boolean {
+    const { rules } = this.#setup;
+    const labels = [...rules.earlierSets].map((set) => memberLabel(set));
+    return this.watches.all.some((watch) => {
+      const { kind, objects } = watch.state();
+      if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
+      return (
+        kind !== "synced" ||
+        [...objects].some(([key, object]) => isMember(object, rules) && !this.#hasCurrentName(key))
+      );
     });
   }
-  return readings;
+
+  /** The watch for an earlier name may still show an object that has been relabelled. */
+  #hasCurrentName(key: ObjectKey): boolean {
+    const versions = [
+      this.#responses.written.get(key),
+      ...this.watches.covering(key).map((each) => each.state().objects.get(key)),
+    ];
+    return versions.some(
+      (each) => each && labelOf(each, CONTROL_KEYS.partOf) === this.#setup.rules.applySetId,
+    );
+  }
+
+  #indexOf(desired: Desired): RevisionIndex {
+    const before = this.#revision;
+    const isSame = before !== undefined && haveSameIndex(before.desired, desired, this.#setup);
+    const index = isSame ? before.index : indexRevision(desired, this.#setup);
+    this.#revision = { desired, index };
+    if (!isSame) {
+      this.#references.select(index);
+      this.#needsResync = true;
+    }
+    return index;
+  }
+
+  async #watch(index: RevisionIndex, { unknownKinds, unmanaged }: ObserveOptions): Promise<void> {
+    const members = await this.kinds.select(index, unknownKinds);
+    const targets: ObjectRef[] = [];
+    for (const id of index.outerTargets) {
+      const served = await this.#setup.ports.cluster.findKind({ group: id.group, kind: id.kind });
+      targets.push({ id, apiVersion: apiVersionOf(served ?? { group: id.group, version: "v1" }) });
+    }
+    const named = reuse(
+      this.#named,
+      new Map([...targets, ...unmanaged].map((ref) => [objectKey(ref.id), ref])),
+    );
+    this.#needsResync ||= named !== this.#named;
+    this.#named = named;
+    const refs = [...named.values()];
+    this.watches.set([
+      ...members,
+      ...[this.#state.ref, ...refs].slice(0, NAMED_MAX).map(namedSelection),
+      ...index.podSelections,
+      ...refs.flatMap((ref) => podSelections(bodyOfRef(ref))),
+      ...(await this.#autoscalers.select(index)),
+      ...this.#references.selections,
+      ...(index.references.length === 0 ? [] : [this.#digestKeys.selection]),
+    ]);
+    await this.watches.waitForInitialLists();
+    await this.#readFacts([...members, ...targets.map(namedSelection)]);
+  }
+
+  async #readFacts(kinds: readonly KindAtVersion[]): Promise<void> {
+    for (const { apiVersion, kind } of kinds) {
+      const key = `${apiVersion}/${kind}`;
+      const served = await this.#setup.ports.cluster.findKind({
+        group: groupOf(apiVersion),
+        kind,
+        version: versionOf(apiVersion),
+      });
+      if (put(this.#facts, key, reuse(this.#facts.get(key), served?.facts ?? NO_FACTS)))
+        this.#needsResync = true;
+    }
+  }
+
+  #refresh(index: RevisionIndex): ReadonlySet<ObjectKey> {
+    const { written } = this.#responses;
+    const sources: Iterable<ObjectKey>[] = [
+      this.#dirty,
+      written.keys(),
+      this.#gone.keys(),
+      this.#references.expiring,
+    ];
+    if (this.watches.takeResync() || this.#needsResync) {
+      sources.push(
+        index.refs.keys(),
+        this.#named.keys(),
+        this.#sightings.keys(),
+        this.#edits.keys(),
+        this.#pods.keys,
+        this.#references.keys,
+      );
+      for (const watch of this.watches.all)
+        sources.push(watch.state().objects.keys(), watch.state().gone.keys());
+    }
+    const keys = this.#queue.take();
+    for (const source of sources) for (const key of source) keys.add(key);
+    this.#dirty.clear();
+    this.#needsResync = false;
+    for (const key of keys)
+      for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
+    for (const key of keys) {
+      const watches = this.watches.covering(key);
+      const changes = [
+        this.#references.update(key, written.get(key)),
+        this.#refreshObject(key, index.refs.get(key), watches),
+        this.#refreshReading(key),
+        this.#refreshHistory(key, watches),
+      ];
+      if (!changes.includes(true)) keys.delete(key);
+    }
+    return keys;
+  }
+
+  #refreshObject(
+    key: ObjectKey,
+    inGit: ObjectRef | undefined,
+    watches: readonly Following[],
+  ): boolean {
+    const lists = watches.filter(({ selection }) => isMemberSelection(selection));
+    const named = watches.filter(({ selection }) => selection.name !== "");
+    const ref = inGit ?? this.#named.get(key);
+    const seen =
+      ref &&
+      this.#responses.observe(
+        key,
+        [...lists, ...named].filter(({ selection }) => selection.apiVersion === ref.apiVersion),
+      );
+    const member = this.#findMember(key, lists);
+    const isOrphan = member !== undefined && inGit === undefined;
+    const sighting: Sighting | undefined = isOrphan ? { kind: "present", object: member } : seen;
+    if (sighting === undefined) this.#responses.forget(key);
+    toggle(this.#orphans, key, isOrphan);
+    const before = this.#sightings.get(key);
+    const isSame =
+      before?.kind === "present" && sighting?.kind === "present"
+        ? before.object === sighting.object
+        : isDeepStrictEqual(before, sighting);
+    if (!isSame) put(this.#sightings, key, sighting);
+    return toggle(this.#members, key, member !== undefined) || !isSame;
+  }
+
+  #findMember(key: ObjectKey, lists: readonly Following[]): JsonObject | undefined {
+    if (this.kinds.gone.has(scopeOfKey(key).kind)) return undefined;
+    const object = this.#responses.newest(key, lists);
+    return object !== undefined && isMember(object, this.#setup.rules) ? object : undefined;
+  }
+
+  #refreshReading(key: ObjectKey): boolean {
+    const sighting = this.#sightings.get(key);
+    const object = sighting?.kind === "present" ? sighting.object : undefined;
+    const { pods, replicaSets } = this.#pods.track(key, object);
+    if (object === undefined) return this.#readings.delete(key);
+    const facts =
+      this.#facts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
+    const before = this.#readings.get(key);
+    if (
+      before?.object === object &&
+      before.facts === facts &&
+      isSameList(before.pods, pods) &&
+      isSameList(before.replicaSets, replicaSets)
+    )
+      return false;
+    this.#readings.set(key, {
+      object,
+      pods,
+      replicaSets,
+      facts,
+      readAtMs: this.#setup.ports.clock.now(),
+      source: "cache",
+    });
+    return true;
+  }
+
+  /** What only a watch can know: the last state of a deleted Job, and what single writes changed. */
+  #refreshHistory(key: ObjectKey, watches: readonly Following[]): boolean {
+    let gone: JsonObject | undefined;
+    let history: SeenHistory | undefined;
+    for (const watch of watches) {
+      const state = watch.state();
+      const edits = state.edits?.get(key);
+      gone ??= state.gone.get(key);
+      history ??= edits && {
+        resourceVersion: resourceVersionOf(state.objects.get(key) ?? {}),
+        edits,
+      };
+    }
+    return [
+      put(this.#gone, key, gone),
+      put(this.#edits, key, reuse(this.#edits.get(key), history)),
+    ].includes(true);
+  }
 }
 
-/** Objects in Git that live without being members: they are followed by name until they are written. */
-export function findStrangers(
-  observed: { readonly sightings: ReadonlyMap<ObjectKey, Sighting> },
-  desired: Desired,
-  applySetId: string,
-): readonly ObjectRef[] {
-  return desired.manifests.flatMap(({ id, apiVersion }) => {
-    const sighting = observed.sightings.get(objectKey(id));
-    if (sighting?.kind !== "present") return [];
-    const isSelected = labelOf(sighting.object, CONTROL_KEYS.partOf) === applySetId;
-    return isSelected ? [] : [{ id, apiVersion }];
-  });
+function isSameList(a: readonly JsonObject[], b: readonly JsonObject[]): boolean {
+  return a.length === b.length && a.every((each, at) => each === b[at]);
 }
 
 function bodyOfRef({ id, apiVersion }: ObjectRef): JsonObject {
@@ -249,16 +405,4 @@ function bodyOfRef({ id, apiVersion }: ObjectRef): JsonObject {
     kind: id.kind,
     metadata: { name: id.name, namespace: id.namespace },
   };
-}
-
-function kindOfRef({ id, apiVersion }: ObjectRef): MemberKind {
-  return { apiVersion, kind: id.kind };
-}
-
-function kindOf({ apiVersion, kind }: MemberKind): {
-  group: string;
-  kind: string;
-  version: string;
-} {
-  return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
 }

@@ -1,81 +1,97 @@
 import { ClusterError } from "../../core/base/errors.ts";
-import type { JsonObject } from "../../core/object/json.ts";
-import type { ObjectId } from "../../core/object/object-id.ts";
-import type { ContentKeys } from "../../core/restart/content-keys.ts";
+import { isJsonEqual, type Json, type JsonObject } from "../../core/object/json.ts";
+import { type ObjectRef, objectKey } from "../../core/object/object-id.ts";
 import type { SourceView } from "../../core/restart/source-view.ts";
-import type { ClusterPort, FollowingState, Selection } from "../../ports/cluster-port.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
+import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
-import { selectionKey } from "./watches.ts";
+import type { Watches } from "./watches.ts";
 
-/** The Secret with the keys of content digests, one for each installation. */
+/** One Secret for the whole installation. */
 const KEYS_NAME = "lockstep-digest-keys";
 
-/** Until a refused create of the keys is tried again, in milliseconds. */
+/** How long to wait after the Secret could not be created. */
 const RETRY_MS = 60_000;
 
 type Keys = Pick<SourceView, "keys" | "reason">;
 
-export function keysSelection({ setup }: Stack): Selection {
-  return namedSelection({ id: keysId(setup.agentNamespace), apiVersion: "v1" });
-}
+/** The keys for the content digests of referenced Secrets and ConfigMaps. */
+export class DigestKeys {
+  readonly selection: Selection;
+  readonly #ports: StackPorts;
+  readonly #ref: ObjectRef;
+  #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;
+  #temporary: JsonObject | undefined;
+  #opened: { readonly data: Json | undefined; readonly keys: Keys } | undefined;
 
-/**
- * The keys of content digests, as the cluster has them by now. They are made when they are missing; whoever only looks takes keys
- * that end with the process, under which all is seen for the first time.
- */
-export async function takeKeys(stack: Stack, mayCreate: boolean): Promise<Keys> {
-  const state = stack.view.followings.get(selectionKey(keysSelection(stack)))?.state();
-  const secret = state?.objects.values().next().value;
-  if (secret !== undefined) return openSecret(stack, secret);
-  if (state?.kind !== "synced") return { keys: undefined, reason: explainSilence(state) };
-  return mayCreate ? createKeys(stack) : openSecret(stack, temporarySecret(stack));
-}
-
-function explainSilence(state: FollowingState | undefined): string {
-  const reason = state?.reason ?? "";
-  return reason === "" ? "the digest keys have not been read yet" : reason;
-}
-
-async function createKeys(stack: Stack): Promise<Keys> {
-  const { clock } = stack.setup.ports;
-  const { trouble } = stack.digestKeys;
-  if (trouble !== undefined && clock.now() < trouble.retryAtMs) {
-    return { keys: undefined, reason: trouble.reason };
+  constructor({ ports, agentNamespace: namespace }: StackSetup) {
+    this.#ports = ports;
+    this.#ref = { id: { group: "", kind: "Secret", namespace, name: KEYS_NAME }, apiVersion: "v1" };
+    this.selection = namedSelection(this.#ref);
   }
-  try {
-    return openSecret(stack, await createSecret(stack));
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    stack.digestKeys.trouble = { reason: error.message, retryAtMs: clock.now() + RETRY_MS };
-    return { keys: undefined, reason: error.message };
+
+  /** Creates missing keys. A process that may not write uses temporary ones, under which all content is a new baseline. */
+  async read(watches: Watches, mayCreate: boolean): Promise<Keys> {
+    const { clock, contentKeys } = this.#ports;
+    const state = watches.stateOf(this.selection);
+    const secret = state?.objects.get(objectKey(this.#ref.id));
+    if (secret !== undefined) return this.#open(secret);
+    if (state?.kind !== "synced")
+      return { keys: undefined, reason: state?.reason || "the digest keys have not been read yet" };
+    if (!mayCreate) {
+      this.#temporary ??= { data: contentKeys.make() };
+      return this.#open(this.#temporary);
+    }
+    if (this.#failure === undefined || this.#failure.retryAtMs <= clock.now()) {
+      try {
+        return this.#open(await this.#create());
+      } catch (error) {
+        if (!(error instanceof ClusterError)) throw error;
+        this.#failure = { reason: error.message, retryAtMs: clock.now() + RETRY_MS };
+      }
+    }
+    return { keys: undefined, reason: this.#failure.reason };
+  }
+
+  async #create(): Promise<JsonObject> {
+    const { cluster, contentKeys } = this.#ports;
+    const ref = this.#ref;
+    const seen = await cluster.read(ref);
+    if (seen.kind === "present") return seen.object;
+    const { name, namespace } = ref.id;
+    const body = {
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name, namespace },
+      type: "Opaque",
+      data: contentKeys.make(),
+    };
+    try {
+      return await createOrTake(cluster, { ref, body });
+    } catch (error) {
+      if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
+      await createAgentNamespace(cluster, namespace);
+      return createOrTake(cluster, { ref, body });
+    }
+  }
+
+  /** Opened keys cache their digests, so they are reused while the Secret's data stays the same. */
+  #open(secret: JsonObject): Keys {
+    const { data } = secret;
+    if (this.#opened === undefined || !isJsonEqual(this.#opened.data, data)) {
+      const keys = this.#ports.contentKeys.open(secret);
+      const reason =
+        keys === undefined
+          ? `${objectKey(this.#ref.id)} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`
+          : "";
+      this.#opened = { data, keys: { keys, reason } };
+    }
+    return this.#opened.keys;
   }
 }
 
-async function createSecret(stack: Stack): Promise<JsonObject> {
-  const { cluster, contentKeys } = stack.setup.ports;
-  const id = keysId(stack.setup.agentNamespace);
-  const ref = { id, apiVersion: "v1" };
-  const sighting = await cluster.read(ref);
-  if (sighting.kind === "present") return sighting.object;
-  const body = {
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: id.name, namespace: id.namespace },
-    type: "Opaque",
-    data: contentKeys.make(),
-  };
-  try {
-    return await createOrTake(cluster, { ref, body });
-  } catch (error) {
-    if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-    await createAgentNamespace(cluster, id.namespace);
-    return createOrTake(cluster, { ref, body });
-  }
-}
-
-/** Of two that make them at the same time one is first, and the other takes those. */
+/** If another process creates the Secret first, its keys are used. */
 async function createOrTake(
   cluster: ClusterPort,
   request: Parameters<ClusterPort["create"]>[0],
@@ -88,28 +104,4 @@ async function createOrTake(
     if (other.kind !== "present") throw error;
     return other.object;
   }
-}
-
-/** Keys of Secrets that somebody still holds: digests are kept with them. */
-const opened = new WeakMap<JsonObject, ContentKeys | "none">();
-
-function openSecret({ setup }: Stack, secret: JsonObject): Keys {
-  const known = opened.get(secret) ?? setup.ports.contentKeys.open(secret) ?? "none";
-  opened.set(secret, known);
-  const name = `Secret/${setup.agentNamespace}/${KEYS_NAME}`;
-  return known === "none"
-    ? {
-        keys: undefined,
-        reason: `${name} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`,
-      }
-    : { keys: known, reason: "" };
-}
-
-function temporarySecret(stack: Stack): JsonObject {
-  stack.digestKeys.temporary ??= { data: stack.setup.ports.contentKeys.make() };
-  return stack.digestKeys.temporary;
-}
-
-function keysId(namespace: string): ObjectId {
-  return { group: "", kind: "Secret", namespace, name: KEYS_NAME };
 }

@@ -1,47 +1,103 @@
+import { compareText } from "../../core/base/text.ts";
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
-import { indexLabels, type LabelIndex, selectByLabels } from "../../core/object/label-index.ts";
+import { isSelected } from "../../core/object/label-index.ts";
 import { idOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
-import { podSelection } from "../runtime/selections.ts";
-import { type StackView, selectionKey } from "./watches.ts";
+import type { Selection } from "../../ports/cluster-port.ts";
+import { Index, put } from "../runtime/collections.ts";
+import { podSelection, scopeOfKey } from "../runtime/selections.ts";
+import type { Watches } from "./watches.ts";
 
-/** The pods and ReplicaSets that may be those of an object, as the followed lists show them: so many as it has, not all of its namespace. */
-export function findPods(
-  view: StackView,
-  object: JsonObject,
-): Pick<RolloutReading, "pods" | "replicaSets"> {
+type Pods = Pick<RolloutReading, "pods" | "replicaSets">;
+
+const NO_PODS: Pods = { pods: [], replicaSets: [] };
+
+/** The watches that show the pods of an object. */
+export function podSelections(object: JsonObject): readonly Selection[] {
   const selection = podSelectionOf(object);
-  if (selection === undefined) return { pods: [], replicaSets: [] };
-  const { selector, hasReplicaSets } = selection;
+  if (selection === undefined) return [];
   const { namespace } = idOf(object);
-  const replicaSets = hasReplicaSets ? indexOf(view, "ReplicaSet", namespace) : EMPTY;
-  return {
-    pods: selectByLabels(indexOf(view, "Pod", namespace), selector),
-    replicaSets: selectByLabels(replicaSets, selector),
-  };
+  const pods = podSelection("Pod", namespace);
+  return selection.hasReplicaSets ? [pods, podSelection("ReplicaSet", namespace)] : [pods];
 }
 
-const EMPTY: LabelIndex<JsonObject> = indexLabels<JsonObject>([], () => undefined);
+/** Pods and ReplicaSets by label, and the workloads that select them. */
+export class PodIndex {
+  readonly #objects = new Map<ObjectKey, JsonObject>();
+  readonly #objectsByLabel = new Index<ObjectKey>();
+  /** Each workload is indexed under one label that all its pods have. */
+  readonly #workloads = new Map<
+    ObjectKey,
+    { readonly label: string; readonly selector: JsonObject }
+  >();
+  readonly #workloadsByLabel = new Index<ObjectKey>();
 
-/** Of maps that are still in force: each version of a list is indexed once. */
-const indexes = new WeakMap<
-  ReadonlyMap<ObjectKey, JsonObject>,
-  { version: number; index: LabelIndex<JsonObject> }
->();
+  get keys(): Iterable<ObjectKey> {
+    return this.#objects.keys();
+  }
 
-function indexOf(
-  view: StackView,
-  kind: "Pod" | "ReplicaSet",
-  namespace: string,
-): LabelIndex<JsonObject> {
-  const following = view.followings.get(selectionKey(podSelection(kind, namespace)));
-  if (following === undefined) return EMPTY;
-  const { objects, version } = following.state();
-  const known = indexes.get(objects);
-  if (known?.version === version) return known.index;
-  const index = indexLabels([...objects.values()], (each) => objectAt(each, "metadata", "labels"));
-  indexes.set(objects, { version, index });
-  return index;
+  /** Reads a pod or ReplicaSet from its watch. @returns the workloads that select it, or did so before. */
+  update(key: ObjectKey, watches: Watches): readonly ObjectKey[] {
+    const isPod = key.startsWith("Pod/");
+    if (!isPod && !key.startsWith("ReplicaSet.apps/")) return [];
+    const { namespace } = scopeOfKey(key);
+    const object = watches
+      .stateOf(podSelection(isPod ? "Pod" : "ReplicaSet", namespace))
+      ?.objects.get(key);
+    const before = this.#objects.get(key);
+    if (!put(this.#objects, key, object)) return [];
+    const affected: ObjectKey[] = [];
+    for (const version of [before, object].filter((each) => each !== undefined)) {
+      const labels = objectAt(version, "metadata", "labels");
+      for (const label of indexKeys(namespace, labels)) {
+        if (version === before) this.#objectsByLabel.delete(label, key);
+        else this.#objectsByLabel.add(label, key);
+        for (const workload of this.#workloadsByLabel.get(label)) {
+          if (isSelected(labels, this.#workloads.get(workload)?.selector ?? null))
+            affected.push(workload);
+        }
+      }
+    }
+    return affected;
+  }
+
+  /** The pods and ReplicaSets that a workload selects. From now on `update` reports their changes for it. */
+  track(key: ObjectKey, workload: JsonObject | undefined): Pods {
+    const before = this.#workloads.get(key);
+    if (before !== undefined) this.#workloadsByLabel.delete(before.label, key);
+    this.#workloads.delete(key);
+    const selection = workload && podSelectionOf(workload);
+    if (selection === undefined) return NO_PODS;
+    const { selector, hasReplicaSets } = selection;
+    const label = indexKeys(scopeOfKey(key).namespace, objectAt(selector, "matchLabels")).reduce(
+      (rarest, each) => (this.#count(each) < this.#count(rarest) ? each : rarest),
+    );
+    this.#workloads.set(key, { label, selector });
+    this.#workloadsByLabel.add(label, key);
+    const found: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
+    for (const each of [...this.#objectsByLabel.get(label)].toSorted(compareText)) {
+      const object = this.#objects.get(each);
+      if (object === undefined || !isSelected(objectAt(object, "metadata", "labels"), selector))
+        continue;
+      if (each.startsWith("Pod/")) found.pods.push(object);
+      else if (hasReplicaSets) found.replicaSets.push(object);
+    }
+    return found;
+  }
+
+  #count(label: string): number {
+    return this.#objectsByLabel.get(label).size + this.#workloadsByLabel.get(label).size;
+  }
+}
+
+/** The namespace alone is a key too, for selectors without `matchLabels`. */
+function indexKeys(namespace: string, labels: JsonObject | undefined): readonly string[] {
+  return [
+    ...Object.entries(labels ?? {}).map(
+      ([name, value]) => `${namespace} ${name}=${JSON.stringify(value)}`,
+    ),
+    namespace,
+  ];
 }

@@ -1,192 +1,139 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
-import { isLabelled, restartChoice, templateOf } from "../../core/restart/rules.ts";
+import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { isLabelled } from "../../core/restart/rules.ts";
 import { explainUnnamed } from "../../core/restart/source-report.ts";
-import {
-  listKey,
-  type SourceReading,
-  type SourceView,
-  sourceId,
-} from "../../core/restart/source-view.ts";
-import { findSources } from "../../core/restart/sources.ts";
-import type { FollowingState, Selection } from "../../ports/cluster-port.ts";
-import type { SourceMemory, Stack } from "../reconcile/reconciler.ts";
-import { namedSelection } from "../runtime/selections.ts";
-import { compareVersions, selectionKey } from "./watches.ts";
+import { listKey, type SourceReading, type SourceView } from "../../core/restart/source-view.ts";
+import type { Selection } from "../../ports/cluster-port.ts";
+import { put } from "../runtime/collections.ts";
+import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { SLOW_REASON } from "../runtime/slow-requests.ts";
+import type { RevisionIndex } from "./revision-index.ts";
+import type { Watches } from "./watches.ts";
 
-/** Sources that are followed one by one, for workloads that ask for it. */
+/** Referenced objects that are watched by name. */
 const NAMED_MAX = 500;
 
-/** Until a source that could not be read is asked again, in milliseconds. */
+/** How long an unreadable object is not read again. */
 const RETRY_MS = 60_000;
 
-/** A Secret or ConfigMap that a workload of the stack uses. */
-interface Use {
-  readonly id: ObjectId;
-  /** The workload wants restarts whatever the source says. */
-  readonly isAskedFor: boolean;
-}
+/** Tracks the Secrets and ConfigMaps whose changes restart the stack's workloads. */
+export class References {
+  readonly #setup: StackSetup;
+  readonly #watches: Watches;
+  readonly #followed = new Map<ObjectKey, JsonObject>();
+  readonly #read = new Map<ObjectKey, SourceReading>();
+  /** What GETs found out about objects that no watch shows. Their data is not kept. */
+  readonly #remembered = new Map<ObjectKey, SourceReading>();
+  readonly #retryAtMs = new Map<ObjectKey, number>();
+  #used: ReadonlySet<ObjectKey> = new Set();
+  /** By `listKey`. */
+  #lists: ReadonlyMap<string, Selection> = new Map();
+  #named: ReadonlyMap<ObjectKey, Selection> = new Map();
+  #leftOut = 0;
 
-interface Seen {
-  readonly followed: Map<ObjectKey, JsonObject>;
-  readonly read: Map<ObjectKey, SourceReading>;
-}
-
-/** What has to be followed to see that a source changes; empty where nothing restarts. */
-export function selectSources(stack: Stack, desired: Desired): readonly Selection[] {
-  const { uses, named } = findUses(stack, desired);
-  return [...listSelections(stack, uses).values(), ...named.map(selectionOf)];
-}
-
-/** What the followed selections and earlier reads say; the keys are the caller's. */
-export function readSources(
-  stack: Stack,
-  desired: Desired,
-  keys: Pick<SourceView, "keys" | "reason">,
-): SourceView | undefined {
-  const { uses, named, leftOut } = findUses(stack, desired);
-  if (uses.length === 0) return undefined;
-  const followed = new Map<ObjectKey, JsonObject>();
-  const lists = new Map<string, string>();
-  for (const [list, selection] of listSelections(stack, uses)) {
-    const state = stateOf(stack, selection);
-    lists.set(list, describeList(state));
-    for (const [key, object] of state?.objects ?? []) followed.set(key, object);
+  constructor(setup: StackSetup, watches: Watches) {
+    this.#setup = setup;
+    this.#watches = watches;
   }
-  const read = new Map<ObjectKey, SourceReading>();
-  for (const id of named) addNamed(stack, id, { followed, read });
-  for (const [key, object] of followed) followed.set(key, newest(stack, key, object));
-  for (const { id } of uses) recall(stack, objectKey(id), { followed, read });
-  return { ...keys, followed, lists, read, leftOut };
-}
 
-/** What an earlier pass read, unless it is followed by now. */
-function recall(stack: Stack, key: ObjectKey, { followed, read }: Seen): void {
-  const { sourceReads } = stack;
-  if (followed.has(key)) sourceReads.delete(key);
-  const memory = sourceReads.get(key);
-  if (memory === undefined) return;
-  const { clock } = stack.setup.ports;
-  if (memory.kind === "unreadable" && clock.now() >= memory.retryAtMs) return;
-  read.set(key, { isFresh: false, sighting: recalled(memory) });
-}
+  get selections(): readonly Selection[] {
+    return [...this.#lists.values(), ...this.#named.values()];
+  }
 
-function recalled(memory: SourceMemory): SourceReading["sighting"] {
-  switch (memory.kind) {
-    case "absent":
-      return { kind: "absent" };
-    case "present":
-      return { kind: "present", object: undefined };
-    case "unreadable":
-      return { kind: "unreadable", reason: memory.reason };
+  get keys(): readonly ObjectKey[] {
+    return [...this.#used, ...this.#followed.keys(), ...this.#read.keys()];
+  }
+
+  /** Unreadable objects, whose entries expire without an event. */
+  get expiring(): Iterable<ObjectKey> {
+    return this.#retryAtMs.keys();
+  }
+
+  select({ references }: RevisionIndex): void {
+    const { config, ports, rules } = this.#setup;
+    const watchesAll = rules.restarts.watch === "all";
+    const labelSelector = watchesAll ? "" : `${CONTROL_KEYS.watchedBy}=${rules.manager}`;
+    this.#used = new Set(references.map(({ id }) => objectKey(id)));
+    this.#lists = new Map(
+      references.map(({ id }) => [
+        listKey(id),
+        { apiVersion: "v1", kind: id.kind, namespace: id.namespace, labelSelector, name: "" },
+      ]),
+    );
+    const requested = new Map(
+      references
+        .filter(({ isRequested }) => isRequested && !watchesAll)
+        .map(({ id }) => [objectKey(id), namedSelection({ id, apiVersion: "v1" })]),
+    );
+    this.#named = new Map([...requested].slice(0, NAMED_MAX));
+    this.#leftOut = requested.size - this.#named.size;
+    if (this.#leftOut > 0) ports.log.warn(explainUnnamed(this.#leftOut), { stack: config.name });
+  }
+
+  /** Reads one object from the watches. `written` is our own write that they may not show yet. @returns whether it changed. */
+  update(key: ObjectKey, written: JsonObject | undefined): boolean {
+    const [named, list] = [this.#named.get(key), this.#lists.get(listKey(scopeOfKey(key)))].map(
+      (each) => each && this.#watches.stateOf(each),
+    );
+    const seen = named?.objects.get(key) ?? list?.objects.get(key);
+    const object = seen && written && isNewer(written, seen) ? written : seen;
+    const isAbsent = named?.kind === "synced" && !named.objects.has(key);
+    const reading =
+      this.#recall(key, object !== undefined) ?? (isAbsent ? ABSENT_READING : undefined);
+    return [put(this.#followed, key, object), put(this.#read, key, reading)].includes(true);
+  }
+
+  /** A fresh read counts until the next `update` of its key. */
+  noteRead(key: ObjectKey, reading: SourceReading | undefined): void {
+    if (reading === undefined) {
+      this.#read.set(key, { isFresh: true, sighting: { kind: "unreadable", reason: SLOW_REASON } });
+      return;
+    }
+    const { ports, rules } = this.#setup;
+    const { sighting } = reading;
+    this.#read.set(key, reading);
+    put(
+      this.#retryAtMs,
+      key,
+      sighting.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
+    );
+    if (sighting.kind !== "present") this.#remembered.set(key, { isFresh: false, sighting });
+    else if (sighting.object !== undefined && isLabelled(sighting.object, rules.manager))
+      this.#remembered.delete(key);
+    else
+      this.#remembered.set(key, {
+        isFresh: false,
+        sighting: { kind: "present", object: undefined },
+      });
+  }
+
+  view(keys: Pick<SourceView, "keys" | "reason">): SourceView {
+    const lists = new Map(
+      [...this.#lists].map(([list, selection]) => {
+        const state = this.#watches.stateOf(selection);
+        return [
+          list,
+          state?.kind === "synced" ? "" : state?.reason || "they have not been listed yet",
+        ];
+      }),
+    );
+    return { ...keys, followed: this.#followed, lists, read: this.#read, leftOut: this.#leftOut };
+  }
+
+  #recall(key: ObjectKey, isWatched: boolean): SourceReading | undefined {
+    const retryAtMs = this.#retryAtMs.get(key);
+    if (
+      isWatched ||
+      !this.#used.has(key) ||
+      (retryAtMs !== undefined && retryAtMs <= this.#setup.ports.clock.now())
+    ) {
+      this.#remembered.delete(key);
+      this.#retryAtMs.delete(key);
+    }
+    return this.#remembered.get(key);
   }
 }
 
-/** What a fresh read of a source taught for later passes. The object itself is not kept. */
-export function rememberSource(stack: Stack, key: ObjectKey, { sighting }: SourceReading): void {
-  const { sourceReads, setup } = stack;
-  if (sighting.kind === "unreadable") {
-    const retryAtMs = setup.ports.clock.now() + RETRY_MS;
-    sourceReads.set(key, { ...sighting, retryAtMs });
-    return;
-  }
-  const isSelected =
-    sighting.kind === "present" &&
-    sighting.object !== undefined &&
-    isLabelled(sighting.object, setup.rules.manager);
-  if (isSelected) sourceReads.delete(key);
-  else sourceReads.set(key, { kind: sighting.kind });
-}
-
-/** What a revision uses. */
-interface Uses {
-  readonly rules: Stack["setup"]["rules"];
-  readonly uses: readonly Use[];
-  /** Those that are followed one by one, and how many more would have to be. */
-  readonly named: readonly ObjectId[];
-  readonly leftOut: number;
-}
-
-/** Once for each revision: its workloads are not looked through at each look. */
-const known = new WeakMap<Desired, Uses>();
-
-function findUses(stack: Stack, desired: Desired): Uses {
-  const { rules, ports, config } = stack.setup;
-  const before = known.get(desired);
-  if (before?.rules === rules) return before;
-  const uses = findAllUses(stack, desired);
-  const asked = namedUses(stack, uses);
-  const named = asked.slice(0, NAMED_MAX);
-  const leftOut = asked.length - named.length;
-  const found = { rules, uses, named, leftOut };
-  known.set(desired, found);
-  if (leftOut > 0) ports.log.warn(explainUnnamed(leftOut), { stack: config.name });
-  return found;
-}
-
-function findAllUses({ setup }: Stack, desired: Desired): readonly Use[] {
-  const { restarts } = setup.rules;
-  if (restarts.watch === "off") return [];
-  return desired.manifests.flatMap(({ id, body }): Use[] => {
-    const template = templateOf(id, restarts);
-    const choice = restartChoice(body);
-    if (template === undefined || choice === "off") return [];
-    return findSources(body, template, restarts).map((source) => ({
-      id: sourceId(source, id.namespace),
-      isAskedFor: choice === "on",
-    }));
-  });
-}
-
-/** One list for each kind and namespace: of what has our label, or of all. */
-function listSelections({ setup }: Stack, uses: readonly Use[]): ReadonlyMap<string, Selection> {
-  const { manager, restarts } = setup.rules;
-  const labelSelector = restarts.watch === "all" ? "" : `${CONTROL_KEYS.watchedBy}=${manager}`;
-  return new Map(
-    uses.map(({ id: { kind, namespace } }) => [
-      listKey({ kind, namespace }),
-      { apiVersion: "v1", kind, namespace, labelSelector, name: "" },
-    ]),
-  );
-}
-
-function namedUses({ setup }: Stack, uses: readonly Use[]): readonly ObjectId[] {
-  if (setup.rules.restarts.watch === "all") return [];
-  const asked = uses.filter(({ isAskedFor }) => isAskedFor).map(({ id }) => id);
-  return [...new Map(asked.map((id) => [objectKey(id), id])).values()];
-}
-
-function selectionOf(id: ObjectId): Selection {
-  return namedSelection({ id, apiVersion: "v1" });
-}
-
-function addNamed(stack: Stack, id: ObjectId, seen: Seen): void {
-  const key = objectKey(id);
-  const state = stateOf(stack, selectionOf(id));
-  const object = state?.objects.get(key);
-  if (object !== undefined) seen.followed.set(key, object);
-  if (state?.kind !== "synced" || object !== undefined) return;
-  seen.read.set(key, { isFresh: false, sighting: { kind: "absent" } });
-}
-
-function stateOf({ view }: Stack, selection: Selection): FollowingState | undefined {
-  return view.followings.get(selectionKey(selection))?.state();
-}
-
-function describeList(state: FollowingState | undefined): string {
-  if (state?.kind === "synced") return "";
-  return state?.reason === undefined || state.reason === ""
-    ? "they have not been listed yet"
-    : state.reason;
-}
-
-/** Our own write, until the watch has caught up with it. */
-function newest({ view }: Stack, key: ObjectKey, seen: JsonObject): JsonObject {
-  const written = view.written.get(key);
-  if (written === undefined || idOf(written).kind !== idOf(seen).kind) return seen;
-  const isNewer = compareVersions(resourceVersionOf(written), resourceVersionOf(seen)) > 0;
-  return isNewer ? written : seen;
-}
+const ABSENT_READING: SourceReading = { isFresh: false, sighting: { kind: "absent" } };

@@ -1,27 +1,108 @@
-import type { Stack } from "../reconcile/reconciler.ts";
+import { stackObjectName } from "../../core/base/stack-object-name.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import { orWarning } from "../runtime/errors.ts";
+import { pause } from "../runtime/timers.ts";
 
-/** Whether the stack is ours to write now: the Lease was got, and has not run out since it was last renewed. */
-export function holdsStack(stack: Stack): boolean {
-  return stack.isHolder && stack.setup.ports.clock.now() < stack.holdsUntilMs;
+/** A third of the Lease's 15 seconds. */
+const RENEW_MS = 5_000;
+
+interface ElectorOptions {
+  readonly stack: string;
+  readonly clock: ClockPort;
+  readonly log: LogPort;
+  /** `resumed`: an overdue renewal succeeded, and no other process held the Lease in between. */
+  readonly onChange: (change: "acquired" | "lost" | "resumed") => void;
 }
 
-/**
- * At a change of hands: who held the stack before has written its parent meanwhile, and applied what this process knows nothing of.
- * The next pass begins with what the parent says.
- */
-export function forgetParent(stack: Stack): void {
-  stack.parent = undefined;
-  stack.isSeeded = false;
-}
+/** Decides whether this process may write a stack. It leads until it takes part in an election. */
+export class LeaderElector {
+  readonly #options: ElectorOptions;
+  #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
+  #otherHolder: string | undefined;
+  #term = 0;
 
-/**
- * Whoever takes a stack over may have slept, or a repository that lags behind: the commit that it knows may be older than what
- * was applied meanwhile. Until the repository was asked again the one that the parent names is in force.
- */
-export function forgetRevision(stack: Stack): void {
-  stack.tip = "";
-  stack.desired = undefined;
-  stack.inputs.deactivate();
-  stack.problems = [];
-  stack.refusedTip = "";
+  constructor(options: ElectorOptions) {
+    this.#options = options;
+  }
+
+  get isLeader(): boolean {
+    return this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
+  }
+
+  /** Changes whenever leadership does. A plan from an earlier term must not be executed. */
+  get term(): number {
+    return this.#term;
+  }
+
+  get otherHolder(): string | undefined {
+    return this.#otherHolder;
+  }
+
+  /** Acquires or renews the Lease. @throws {ClusterError} */
+  async acquire(lease: LeasePort): Promise<LeaseState> {
+    if (this.#leadsUntilMs === Number.POSITIVE_INFINITY) this.#leadsUntilMs = undefined;
+    const state = await lease.hold(stackObjectName(this.#options.stack));
+    this.observe(state);
+    return state;
+  }
+
+  /** Like `acquire`, but logs API errors. A Lease that cannot be renewed lasts until it expires. */
+  async tryAcquire(lease: LeasePort): Promise<void> {
+    const { log, stack } = this.#options;
+    const state = await orWarning(log, stack, async () => this.acquire(lease));
+    if (state === undefined && !this.isLeader) this.#stepDown();
+  }
+
+  observe(state: LeaseState): void {
+    if (state.kind === "taken") {
+      this.#otherHolder = state.holder;
+      this.#stepDown();
+      return;
+    }
+    const isAcquired = this.#leadsUntilMs === undefined || state.isAcquired === true;
+    const wasLeader = this.isLeader;
+    this.#otherHolder = undefined;
+    this.#leadsUntilMs = state.renewBeforeMs;
+    if (isAcquired) this.#term += 1;
+    if (isAcquired || !wasLeader) this.#options.onChange(isAcquired ? "acquired" : "resumed");
+  }
+
+  /** Calls `renew` at the renewal interval until the signal. */
+  async repeat(renew: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await pause(this.#options.clock, RENEW_MS, signal);
+      if (!signal.aborted) await renew();
+    }
+  }
+
+  /** Renews the Lease while `work` runs, then releases it. A lost Lease is not acquired again. */
+  async whileLeading<Result>(lease: LeasePort, work: () => Promise<Result>): Promise<Result> {
+    const ended = new AbortController();
+    const renewing = this.repeat(async () => {
+      if (this.#leadsUntilMs !== undefined) await this.tryAcquire(lease);
+    }, ended.signal);
+    try {
+      return await work();
+    } finally {
+      ended.abort();
+      await renewing;
+      await this.release(lease);
+    }
+  }
+
+  /** A Lease that cannot be released expires by itself. */
+  async release(lease: LeasePort): Promise<void> {
+    const { log, stack } = this.#options;
+    if (this.isLeader)
+      await orWarning(log, stack, async () => lease.release(stackObjectName(stack)));
+  }
+
+  #stepDown(): void {
+    if (this.#leadsUntilMs === undefined) return;
+    this.#leadsUntilMs = undefined;
+    this.#term += 1;
+    this.#options.onChange("lost");
+  }
 }

@@ -19,9 +19,7 @@ import { findReleaseGrounds } from "../../core/plan/desired/released-paths.ts";
 import { findReleased } from "../../core/released/releases.ts";
 import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { readEarlier } from "../source/earlier-manifests.ts";
-import { refreshTip, takeRevision } from "../source/tracker.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** What one stack knows of an object that somebody asks about. */
 export type BlameAnswer =
@@ -44,10 +42,10 @@ export type BlameAnswer =
  * @param asked As typed: the namespace may be left out, then it is that of Git's only such object, or of the stack.
  * @throws {ClusterError}
  */
-export async function blameObject(stack: Stack, asked: ObjectId): Promise<BlameAnswer> {
-  await refreshTip(stack);
-  await takeRevision(stack);
-  const manifest = findManifest(stack.desired?.manifests ?? [], asked);
+export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<BlameAnswer> {
+  await stack.source.fetch();
+  await stack.source.activate();
+  const manifest = findManifest(stack.source.desired?.manifests ?? [], asked);
   const ref = await findRef(stack, asked, manifest);
   if (ref === undefined) return nobodyKnows(stack);
   const id = objectKey(ref.id);
@@ -60,7 +58,7 @@ export async function blameObject(stack: Stack, asked: ObjectId): Promise<BlameA
 }
 
 async function blameLive(
-  stack: Stack,
+  stack: Reconciler,
   id: ObjectId,
   [live, manifest]: readonly [live: JsonObject, manifest: Manifest | undefined],
 ): Promise<BlameAnswer> {
@@ -73,7 +71,7 @@ async function blameLive(
 
 /** What the object is judged by: the commit that it was last applied at, as drift is; and what is given up of it. */
 async function readGit(
-  stack: Stack,
+  stack: Reconciler,
   live: JsonObject,
   manifest: Manifest,
 ): Promise<BlameInput["git"]> {
@@ -83,7 +81,7 @@ async function readGit(
     valueAt(live, "spec", "replicas") === undefined
       ? { live: [], unlisted: new Map<string, string>() }
       : await listAutoscalers(ports.cluster, manifest.id.namespace);
-  const desired = { manifests: stack.desired?.manifests ?? [] };
+  const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];
   const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
@@ -96,16 +94,19 @@ async function readGit(
 
 /** What is not ours yet, and what the repository cannot tell, is judged by Git's newest. */
 async function readApplied(
-  stack: Stack,
+  stack: Reconciler,
   live: JsonObject,
   manifest: Manifest,
 ): Promise<{ readonly applied: Manifest; readonly revision: string }> {
-  const newest = { applied: manifest, revision: stack.desired?.revision ?? "" };
+  const newest = { applied: manifest, revision: stack.source.desired?.revision ?? "" };
   const revision = annotationOf(live, CONTROL_KEYS.revision) ?? "";
   const digest = appliedDigestOf(live);
   const isNewest = revision === "" || (revision === newest.revision && digest === manifest.digest);
   if (isNewest || !isMember(live, stack.setup.rules)) return newest;
-  const earlier = await readEarlier(stack, revision, new Map([[objectKey(manifest.id), digest]]));
+  const earlier = await stack.source.readEarlier(
+    revision,
+    new Map([[objectKey(manifest.id), digest]]),
+  );
   if (typeof earlier === "string") return newest;
   const applied = earlier.get(objectKey(manifest.id));
   return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;
@@ -122,7 +123,7 @@ function findManifest(manifests: readonly Manifest[], asked: ObjectId): Manifest
 
 /** `undefined` when the cluster serves no such kind, and Git does not have it either. */
 async function findRef(
-  stack: Stack,
+  stack: Reconciler,
   asked: ObjectId,
   manifest: Manifest | undefined,
 ): Promise<ObjectRef | undefined> {
@@ -136,7 +137,7 @@ async function findRef(
   return { id: { ...asked, namespace }, apiVersion };
 }
 
-function nobodyKnows(stack: Stack): BlameAnswer {
-  const problems = stack.desired === undefined ? stack.problems : [];
-  return { kind: "unknown", problems, refusal: stack.refusals.get("source") };
+function nobodyKnows(stack: Reconciler): BlameAnswer {
+  const problems = stack.source.desired === undefined ? stack.source.problems : [];
+  return { kind: "unknown", problems, refusal: stack.errors.get("source") };
 }

@@ -4,8 +4,7 @@ import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { describeConsumers } from "../../core/restart/consumers.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { refreshTip, takeRevision } from "../source/tracker.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** Who of one stack uses a Secret or ConfigMap; or why nobody knows what Git has. */
 export type ConsumersAnswer =
@@ -22,12 +21,19 @@ export type ConsumersAnswer =
  * @param asked Its namespace may be left out: then it is that of the stack.
  * @throws {ClusterError}
  */
-export async function findConsumers(stack: Stack, asked: ObjectId): Promise<ConsumersAnswer> {
-  await refreshTip(stack);
-  await takeRevision(stack);
-  const { desired, setup } = stack;
+export async function findConsumers(stack: Reconciler, asked: ObjectId): Promise<ConsumersAnswer> {
+  await stack.source.fetch();
+  await stack.source.activate();
+  const {
+    source: { desired },
+    setup,
+  } = stack;
   if (desired === undefined) {
-    return { kind: "unknown", problems: stack.problems, refusal: stack.refusals.get("source") };
+    return {
+      kind: "unknown",
+      problems: stack.source.problems,
+      refusal: stack.errors.get("source"),
+    };
   }
   const { config, ports, rules } = setup;
   const id = { ...asked, namespace: asked.namespace === "" ? config.namespace : asked.namespace };

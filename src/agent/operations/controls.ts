@@ -1,7 +1,5 @@
 import type { Suspension } from "../../core/inventory/suspension.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { refreshTip } from "../source/tracker.ts";
-import { readStackParent, writeParent } from "../state/store.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
  * Notes in the stack's parent that a person holds the stack still, or does so no more (`undefined`). Whoever holds the stack
@@ -10,12 +8,12 @@ import { readStackParent, writeParent } from "../state/store.ts";
  * @throws {ClusterError} when the parent cannot be written.
  */
 export async function suspendStack(
-  stack: Stack,
+  stack: Reconciler,
   suspension: Pick<Suspension, "reason" | "until"> | undefined,
 ): Promise<void> {
   const since = new Date(stack.setup.ports.clock.now()).toISOString();
-  stack.parent = undefined;
-  await writeParent(stack, () => ({
+  stack.state.invalidate();
+  await stack.state.write(() => ({
     suspension: suspension === undefined ? undefined : { ...suspension, since },
   }));
 }
@@ -28,10 +26,10 @@ export async function suspendStack(
  * @returns whether that is the tip.
  * @throws {ClusterError} when the parent cannot be written.
  */
-export async function confirmPrune(stack: Stack, revision: string): Promise<boolean> {
-  await refreshTip(stack);
-  if (stack.tip === "" || !stack.tip.startsWith(revision)) return false;
-  await readStackParent(stack);
-  await writeParent(stack, () => ({ confirmedPrune: stack.tip }));
+export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
+  await stack.source.fetch();
+  if (stack.source.tip === "" || !stack.source.tip.startsWith(revision)) return false;
+  await stack.state.read();
+  await stack.state.write(() => ({ confirmedPrune: stack.source.tip }));
   return true;
 }

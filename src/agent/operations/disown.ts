@@ -10,7 +10,7 @@ import {
   WAVE_FINALIZER,
   type WaveOwner,
 } from "../../core/restart/disown.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** How often it is tried again after somebody else wrote the source. */
 const CONFLICTS_MAX = 5;
@@ -23,7 +23,7 @@ const CONFLICTS_MAX = 5;
  * @throws {ClusterError}
  */
 export async function disownSource(
-  stack: Stack,
+  stack: Reconciler,
   asked: ObjectId,
   how: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
@@ -41,7 +41,7 @@ export async function disownSource(
 }
 
 async function disownOnce(
-  { setup }: Stack,
+  { setup }: Reconciler,
   id: ObjectId,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
@@ -75,7 +75,7 @@ const NOTHING = { disowned: [], finalizers: [], kept: [] } as const;
 
 /** The workload that a reference means, where it is one of the stack; another one of its name is none. */
 async function readOwner(
-  { ports, rules }: Stack["setup"],
+  { ports, rules }: Reconciler["setup"],
   { kind, name, uid }: WaveOwner,
   namespace: string,
 ): Promise<JsonObject | undefined> {

@@ -5,9 +5,7 @@ import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { describeDifferences } from "../../core/messages/differences.ts";
 import { objectKey } from "../../core/object/object-id.ts";
-import { runPass } from "../reconcile/pass.ts";
-import { readStoredStatus, type Stack } from "../reconcile/reconciler.ts";
-import { refreshTip } from "../source/tracker.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
  * What the next pass would do: the same look and the same decision, without the acts. Dry runs are asked, nothing is
@@ -15,13 +13,13 @@ import { refreshTip } from "../source/tracker.ts";
  * earlier run left is no plan. Nor is what is in force one of a ref that the repository does not have, or does not tell.
  */
 export async function previewStack(
-  stack: Stack,
+  stack: Reconciler,
   { isOfRef = false }: { readonly isOfRef?: boolean } = {},
 ): Promise<StackStatus> {
-  await refreshTip(stack);
-  const { status } = await runPass(stack, { isPreview: true });
-  const isKnown = !isOfRef || !stack.refusals.has("source");
-  const isPlan = stack.desired !== undefined && !stack.refusals.has("cluster") && isKnown;
+  await stack.source.fetch();
+  const { status } = await stack.pass({ isPreview: true });
+  const isKnown = !isOfRef || !stack.errors.has("source");
+  const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isKnown;
   return isPlan
     ? status
     : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
@@ -32,8 +30,8 @@ export async function previewStack(
  *
  * @throws {ClusterError} when the parent cannot be read.
  */
-export async function findDifferences(stack: Stack): Promise<StackDifferences> {
-  const earlier = await readStoredStatus(stack);
+export async function findDifferences(stack: Reconciler): Promise<StackDifferences> {
+  const earlier = await stack.state.readStatus();
   return describeDifferences(await previewStack(stack), earlier);
 }
 
@@ -50,10 +48,10 @@ export interface Adoptable {
 const EQUAL: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
 
 /** Looks at a stack for differences that Git could take over. Writes nothing. @throws {ClusterError} */
-export async function findAdoptable(stack: Stack): Promise<Adoptable> {
-  await refreshTip(stack);
-  const { status, drifts } = await runPass(stack, { isPreview: true });
-  const manifests = stack.desired?.manifests ?? [];
+export async function findAdoptable(stack: Reconciler): Promise<Adoptable> {
+  await stack.source.fetch();
+  const { status, drifts } = await stack.pass({ isPreview: true });
+  const manifests = stack.source.desired?.manifests ?? [];
   const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
   function isSaid(drift: Drift): boolean {
     const manifest = byKey.get(objectKey(drift.id));
@@ -62,6 +60,6 @@ export async function findAdoptable(stack: Stack): Promise<Adoptable> {
   const open = drifts.filter(
     ({ drift, action }) => action !== "ignored" && !EQUAL.has(drift.class) && !isSaid(drift),
   );
-  const isKnown = !stack.refusals.has("cluster");
+  const isKnown = !stack.errors.has("cluster");
   return { status, manifests, drifts: isKnown ? open.map(({ drift }) => drift) : [] };
 }

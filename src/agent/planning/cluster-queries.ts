@@ -1,4 +1,3 @@
-import pLimit from "p-limit";
 import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import {
@@ -8,147 +7,96 @@ import {
   versionOf,
 } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
-import type { DryRunAnswer, ProbeAnswer } from "../../core/plan/model/look.ts";
+import type {
+  DryRunAnswer,
+  EarlierManifest,
+  FoundDependents,
+  ProbeAnswer,
+} from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
 import { labelSelectorText, podSelectionOf } from "../../core/rollout/pods/selector.ts";
-import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
-import type { ClockPort } from "../../ports/clock-port.ts";
+import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { NO_FACTS } from "../cache/cluster-cache.ts";
+import type { StackPorts } from "../runtime/setup.ts";
 
-/** What the answers of one round add to the look. */
-export interface Answers {
-  readonly sightings: Map<ObjectKey, Sighting>;
-  readonly readings: Map<ObjectKey, RolloutReading>;
-  readonly dryRuns: Map<string, DryRunAnswer>;
-  readonly probes: Map<string, ProbeAnswer>;
-  readonly versions: Map<string, Sighting>;
-  /** Secrets and ConfigMaps that workloads use. */
-  readonly sources: Map<ObjectKey, SourceReading>;
-}
+export type QueryAnswer = { readonly object: ObjectKey } & (
+  | { readonly ask: "object"; readonly value: Sighting; readonly reading?: RolloutReading }
+  | { readonly ask: "source"; readonly value: SourceReading }
+  | { readonly ask: "dependents"; readonly value: FoundDependents }
+  | { readonly ask: "siblings" }
+  | { readonly ask: "at-version"; readonly key: string; readonly value: Sighting }
+  | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunAnswer }
+  | { readonly ask: "probe"; readonly key: string; readonly value: ProbeAnswer }
+  | { readonly ask: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
+);
 
-export interface AnswerOptions {
-  readonly cluster: ClusterPort;
-  readonly clock: ClockPort;
-  readonly concurrency: number;
-}
+export type Query<Type extends Question["ask"]> = Extract<Question, { readonly ask: Type }>;
 
-/** Facts for a kind that the server does not serve: nothing can be expected of its status. */
-export const NO_FACTS: KindFacts = {
-  hasStatusSubresource: false,
-  declaresObservedGeneration: false,
-};
-
-/** Asks the cluster what a decision still needs to know. Questions about commits and about other stacks are the sources', those about versions outside the cluster its targets', those about dependents `answerDependents`': not answered here. */
-export async function answerQuestions(
-  questions: readonly Question[],
-  options: AnswerOptions,
-): Promise<Answers> {
-  const answers: Answers = {
-    sightings: new Map(),
-    readings: new Map(),
-    dryRuns: new Map(),
-    probes: new Map(),
-    versions: new Map(),
-    sources: new Map(),
-  };
-  const refs = questions.flatMap((each) => (each.ask === "object" ? [each.ref] : []));
-  const limit = pLimit(options.concurrency);
-  const [sightings] = await Promise.all([
-    options.cluster.readMany(refs),
-    ...questions
-      .filter(isSingle)
-      .map(async (each) => limit(async () => answerOne(each, answers, options))),
-  ]);
-  for (const [key, sighting] of sightings) answers.sightings.set(key, sighting);
-  return answers;
-}
-
-/** Questions that are answered one by one. */
-type Single = Extract<
-  Question,
-  { readonly ask: "at-version" | "source" | "rollout" | "dry-run" | "probe" }
+export type ClusterQuery = Query<
+  "object" | "at-version" | "source" | "rollout" | "dry-run" | "probe"
 >;
 
-const SINGLES: ReadonlySet<Question["ask"]> = new Set<Single["ask"]>([
-  "at-version",
-  "source",
-  "rollout",
-  "dry-run",
-  "probe",
-]);
+type Ports = Pick<StackPorts, "cluster" | "clock">;
 
-function isSingle(question: Question): question is Single {
-  return SINGLES.has(question.ask);
-}
-
-async function answerOne(
-  question: Single,
-  answers: Answers,
-  options: AnswerOptions,
-): Promise<void> {
-  switch (question.ask) {
-    case "at-version":
-      answers.versions.set(question.key, await readAtVersion(question.ref, options.cluster));
-      return;
-    case "source":
-      answers.sources.set(
-        objectKey(question.ref.id),
-        await readSource(question.ref, options.cluster),
-      );
-      return;
+/** Answers a query about one object. An API error is an answer too. */
+export async function queryCluster(query: ClusterQuery, ports: Ports): Promise<QueryAnswer> {
+  const { cluster } = ports;
+  const { ask, ref } = query;
+  const object = objectKey(ref.id);
+  switch (ask) {
+    case "object":
+      return { ask, object, value: await read(ref, cluster) };
     case "rollout":
-      await readRollout(question.ref, answers, options);
-      return;
+      return { ask: "object", object, ...(await readRollout(ref, ports)) };
+    case "source": {
+      const seen = await read(ref, cluster);
+      const sighting =
+        seen.kind === "not-served"
+          ? ({ kind: "unreadable", reason: "the cluster does not serve its kind" } as const)
+          : seen;
+      return { ask, object, value: { isFresh: true, sighting } };
+    }
+    case "at-version":
+      return { ask, object, key: query.key, value: await read(ref, cluster) };
     case "dry-run":
-      answers.dryRuns.set(question.key, await dryRun(question, options.cluster));
-      return;
+      return { ask, object, key: query.key, value: await dryRun(query, cluster) };
     case "probe":
-      answers.probes.set(question.key, await probe(question, options.cluster));
+      return { ask, object, key: query.key, value: await probe(query, cluster) };
   }
 }
 
-async function readSource(ref: ObjectRef, cluster: ClusterPort): Promise<SourceReading> {
-  const sighting = await readAtVersion(ref, cluster);
-  return {
-    isFresh: true,
-    sighting:
-      sighting.kind === "not-served"
-        ? { kind: "unreadable", reason: "the cluster does not serve its kind" }
-        : sighting,
-  };
+async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Sighting> {
+  return cluster.read(ref).catch(asUnreadable);
 }
 
-/** A version that is not served any more is as good as unreadable. */
-async function readAtVersion(ref: ObjectRef, cluster: ClusterPort): Promise<Sighting> {
-  try {
-    return await cluster.read(ref);
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return { kind: "unreadable", reason: error.message };
-  }
+function asUnreadable(error: unknown): Sighting {
+  if (!(error instanceof ClusterError)) throw error;
+  return { kind: "unreadable", reason: error.message };
 }
 
 async function readRollout(
   ref: ObjectRef,
-  answers: Answers,
-  options: AnswerOptions,
-): Promise<void> {
-  const key = objectKey(ref.id);
-  const readAtMs = options.clock.now();
+  { cluster, clock }: Ports,
+): Promise<{ readonly value: Sighting; readonly reading?: RolloutReading }> {
+  const readAtMs = clock.now();
   try {
-    const served = await options.cluster.findKind(kindOfRef(ref));
-    const sighting = await options.cluster.read(ref);
-    if (sighting.kind === "present") {
-      const { object } = sighting;
-      const { pods, replicaSets } = await readPods(ref, object, options.cluster);
-      const facts = served?.facts ?? NO_FACTS;
-      answers.readings.set(key, { object, pods, replicaSets, facts, readAtMs, source: "fresh" });
-    }
-    answers.sightings.set(key, sighting);
+    const served = await cluster.findKind({
+      group: ref.id.group,
+      kind: ref.id.kind,
+      version: versionOf(ref.apiVersion),
+    });
+    const value = await cluster.read(ref);
+    if (value.kind !== "present") return { value };
+    const { object } = value;
+    const pods = await readPods(ref, object, cluster);
+    return {
+      value,
+      reading: { object, ...pods, facts: served?.facts ?? NO_FACTS, readAtMs, source: "fresh" },
+    };
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    answers.sightings.set(key, { kind: "unreadable", reason: error.message });
+    return { value: asUnreadable(error) };
   }
 }
 
@@ -198,12 +146,4 @@ async function probe(
     if (!(error instanceof ClusterError)) throw error;
     return { kind: "impossible", retry: error.retry, message: error.message };
   }
-}
-
-function kindOfRef(ref: ObjectRef): { group: string; kind: string; version: string } {
-  return {
-    group: ref.id.group,
-    kind: ref.id.kind,
-    version: versionOf(ref.apiVersion),
-  };
 }

@@ -10,14 +10,13 @@ import { annotationOf, labelOf } from "../../core/object/live-object.ts";
 import {
   apiVersionOf,
   kindKey,
+  type ObjectId,
   type ObjectKey,
   objectKey,
   parseKind,
 } from "../../core/object/object-id.ts";
 import type { FoundDependents, UnseenKind } from "../../core/plan/model/look.ts";
-import type { Question } from "../../core/plan/model/plan.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { memberSets } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 
 /** Objects of one kind that are looked at; a kind with more of them counts as not seen. */
 const OBJECTS_MAX = 20_000;
@@ -30,23 +29,23 @@ type Listed = readonly JsonObject[] | UnseenKind;
  * sets, which may say so in an annotation. Only kinds that can say a version are asked for.
  */
 export async function answerDependents(
-  stack: Stack,
-  questions: readonly Question[],
+  setup: StackSetup,
+  ownSets: readonly string[],
+  targets: readonly ObjectId[],
 ): Promise<ReadonlyMap<ObjectKey, FoundDependents>> {
-  const targets = questions.flatMap((each) => (each.ask === "dependents" ? [each.ref.id] : []));
   if (targets.length === 0) return new Map();
-  const limit = pLimit(stack.setup.concurrency);
+  const limit = pLimit(setup.concurrency);
   const lists = new Map<string, Promise<Listed>>();
   async function listOnce(kind: string, labelSelector: string): Promise<Listed> {
     const key = `${kind}\n${labelSelector}`;
-    const list = lists.get(key) ?? limit(async () => listKind(stack, kind, labelSelector));
+    const list = lists.get(key) ?? limit(async () => listKind(setup, kind, labelSelector));
     lists.set(key, list);
     return list;
   }
-  const parents = await listKind(stack, "ConfigMap", APPLY_SET_KEYS.id);
-  const kindsOfMembers = findKindsOfOthers(stack, parents);
+  const parents = await listKind(setup, "ConfigMap", APPLY_SET_KEYS.id);
+  const kindsOfMembers = findKindsOfOthers(setup, ownSets, parents);
   const answers = targets.map(async (target) => {
-    const referring = findReferring(stack, kindKey(target));
+    const referring = findReferring(setup, kindKey(target));
     const others = kindsOfMembers.filter((kind) => !referring.includes(kind));
     const found = await Promise.all([
       ...referring.map(async (kind) => listOnce(kind, "")),
@@ -58,7 +57,7 @@ export async function answerDependents(
 }
 
 /** Kinds with reference fields, by the config of this stack and of the others. */
-function findReferring({ setup }: Stack, target: string): readonly string[] {
+function findReferring(setup: StackSetup, target: string): readonly string[] {
   const configs = [
     setup.rules.associations,
     ...setup.siblings.map(({ config }) => config.associations),
@@ -67,10 +66,14 @@ function findReferring({ setup }: Stack, target: string): readonly string[] {
 }
 
 /** What the parents of other sets name before they create it. */
-function findKindsOfOthers(stack: Stack, parents: Listed): readonly string[] {
+function findKindsOfOthers(
+  setup: StackSetup,
+  ownSets: readonly string[],
+  parents: Listed,
+): readonly string[] {
   if (isUnseen(parents)) return [];
-  const own = new Set(memberSets(stack));
-  const { versionPaths } = stack.setup.rules;
+  const own = new Set(ownSets);
+  const { versionPaths } = setup.rules;
   const kinds = parents
     .filter((each) => isOfAgent(each) && !own.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
     .flatMap((each) => readParent(each).scope.kinds)
@@ -84,8 +87,8 @@ function isOfAgent(parent: JsonObject): boolean {
 }
 
 /** A kind that is not served has no objects. */
-async function listKind(stack: Stack, kind: string, labelSelector: string): Promise<Listed> {
-  const { cluster } = stack.setup.ports;
+async function listKind(setup: StackSetup, kind: string, labelSelector: string): Promise<Listed> {
+  const { cluster } = setup.ports;
   const asked = parseKind(kind);
   try {
     const served = await cluster.findKind(asked);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../core/base/problem.ts";
 import { pathText } from "../../core/base/text.ts";
 import {
@@ -10,7 +11,7 @@ import {
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { isJsonEqual, type JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/model/look.ts";
+import type { Desired, EarlierManifest, Look } from "../../core/plan/model/look.ts";
 
 /**
  * Puts live values into the fields that a chart generates. This happens for each plan rather than for each render, so a write
@@ -22,47 +23,70 @@ export class GeneratedValues {
   /** The planner caches by the identity of manifests. */
   readonly #kept = new WeakMap<Manifest, Manifest>();
 
-  keepIn(look: Look): Look {
+  /** By `manifestAtKey`: earlier manifests that have generated fields. */
+  readonly #earlier = new Map<string, Manifest>();
+  #active:
+    | { readonly desired: Desired; readonly generating: readonly Manifest[]; kept: Desired }
+    | undefined;
+
+  noteEarlier(key: string, manifest: EarlierManifest): void {
+    if (typeof manifest !== "string" && fieldsOf(manifest).length > 0)
+      this.#earlier.set(key, manifest);
+  }
+
+  /** Adds the objects whose values differ from the previous call to `changed`. */
+  keepIn(look: Look, changed: Set<ObjectKey>): Look {
     const { desired } = look;
-    const earlier = [...look.earlier.values()].filter((each) => typeof each !== "string");
-    const generating = [...earlier, ...desired.manifests].filter(
-      (each) => fieldsOf(each).length > 0,
-    );
+    if (this.#active?.desired !== desired) {
+      this.#active = {
+        desired,
+        generating: desired.manifests.filter((each) => fieldsOf(each).length > 0),
+        kept: desired,
+      };
+    }
+    const active = this.#active;
+    for (const [key, each] of this.#earlier)
+      if (look.earlier.get(key) !== each) this.#earlier.delete(key);
     const objects = new Map(
-      generating.map((manifest) => [manifest, this.#describe(manifest, look)]),
+      [...this.#earlier.values(), ...active.generating].map((each) => [
+        each,
+        this.#describe(each, look),
+      ]),
     );
     this.#remember(objects);
     if (objects.size === 0) return look;
     const replacements = new Map([...objects.values()].flatMap(findReplacements));
     const refused = new Map(desired.graph.refused);
+    let isSame = active.kept !== desired;
     for (const [manifest, object] of objects) {
       const { body, conflicts } = keepLiveValues(object, replacements);
       if (!isJsonEqual(this.#kept.get(manifest)?.body, body)) {
         this.#kept.set(manifest, { ...manifest, body });
+        changed.add(objectKey(manifest.id));
+        isSame = false;
       }
-      if (conflicts.length > 0 && desired.manifests.includes(manifest)) {
+      if (conflicts.length > 0 && active.generating.includes(manifest)) {
         refused.set(
           objectKey(manifest.id),
           conflicts.map((field) => describeConflict(manifest, field)),
         );
       }
     }
-    const graph =
-      refused.size === desired.graph.refused.size ? desired.graph : { ...desired.graph, refused };
-    return {
-      ...look,
-      desired: {
+    if (!isSame || !isDeepStrictEqual(refused, active.kept.graph.refused)) {
+      const graph =
+        refused.size === desired.graph.refused.size ? desired.graph : { ...desired.graph, refused };
+      active.kept = {
         ...desired,
         graph,
         manifests: desired.manifests.map((each) => this.#kept.get(each) ?? each),
-      },
-      earlier: new Map(
-        [...look.earlier].map(([key, each]) => [
-          key,
-          typeof each === "string" ? each : (this.#kept.get(each) ?? each),
-        ]),
-      ),
-    };
+      };
+    }
+    const kept = this.#kept;
+    function get(key: string): EarlierManifest | undefined {
+      const each = look.earlier.get(key);
+      return typeof each === "object" ? (kept.get(each) ?? each) : each;
+    }
+    return { ...look, desired: active.kept, earlier: { get, keys: () => look.earlier.keys() } };
   }
 
   #describe(manifest: Manifest, { sightings }: Look): GeneratedObject {

@@ -1,56 +1,110 @@
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { ObjectFights } from "../../core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../core/inventory/fight-text.ts";
-import type { StackParent } from "../../core/inventory/stack-parent.ts";
+import { EMPTY_PARENT, type StackParent } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { NO_MEMORY, type ObjectMemory } from "../../core/plan/model/look.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { readStackParent } from "../state/store.ts";
+import { put } from "../runtime/collections.ts";
 
-/** What the parent keeps of fights, and in the same form of restarts for a source's sake. */
 export type FightTexts = Pick<StackParent, "fights" | "restarts">;
 
-/**
- * Takes over what the parent says of fights and restarts when another process, or an earlier run, wrote it. Of one object what is
- * newer counts.
- *
- * @throws {ClusterError} when the parent cannot be read.
- */
-export async function takeFights(stack: Stack): Promise<void> {
-  const { content } = await readStackParent(stack);
-  takeText(stack, content, "fights");
-  takeText(stack, content, "restarts");
-}
+/** What the planner remembers about each object, and the part of it that the state ConfigMap stores. */
+export class Memory {
+  readonly #onChange: (key: ObjectKey) => void;
+  readonly #entries = new Map<ObjectKey, ObjectMemory>();
+  /** The few entries with a fight, restarts, a finished Job or a backoff. */
+  readonly #notable = new Map<ObjectKey, ObjectMemory>();
+  #stored: FightTexts = EMPTY_PARENT;
 
-function takeText(stack: Stack, content: FightTexts, part: keyof FightTexts): void {
-  if (content[part] === stack.told[part]) return;
-  stack.told = { ...stack.told, [part]: content[part] };
-  const memory = new Map(stack.memory);
-  for (const [text, fights] of readFights(content[part])) {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by objectKey in an earlier run; a key that is none is never looked up
-    const key = text as ObjectKey;
-    const known: ObjectMemory = memory.get(key) ?? NO_MEMORY;
-    if (lastOf(fights) > lastOf(known[part])) memory.set(key, { ...known, [part]: fights });
+  constructor(onChange: (key: ObjectKey) => void) {
+    this.#onChange = onChange;
   }
-  stack.memory = memory;
-}
 
-/** What the parent is to keep. A workload that restarted once is no news. */
-export function fightTexts({ memory }: Pick<Stack, "memory">): FightTexts {
-  const restarts = [...memory].flatMap(([key, { restarts: each }]) =>
-    (each.whole?.count ?? 0) > 1 ? [[key, each] as const] : [],
-  );
-  return { fights: renderFights(findFights(memory)), restarts: renderFights(new Map(restarts)) };
-}
+  get entries(): ReadonlyMap<ObjectKey, ObjectMemory> {
+    return this.#entries;
+  }
 
-/** The fights of the objects that have any. */
-export function findFights(memory: Stack["memory"]): ReadonlyMap<ObjectKey, ObjectFights> {
-  return new Map(
-    [...memory].flatMap(([key, { fights }]) =>
-      fights.whole === undefined ? [] : [[key, fights] as const],
-    ),
-  );
+  get fights(): ReadonlyMap<ObjectKey, ObjectFights> {
+    return this.#select(({ fights }) => fights.whole && fights);
+  }
+
+  get endedJobs(): StackParent["endedJobs"] {
+    return this.#select(({ ended }) => ended);
+  }
+
+  get retryTimesMs(): Iterable<number> {
+    return this.#select(({ refused }) => refused?.retryAtMs).values();
+  }
+
+  /** A single restart of a workload is not worth storing. */
+  get fightTexts(): FightTexts {
+    const repeated = this.#select(({ restarts }) =>
+      (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
+    );
+    return { fights: renderFights(this.fights), restarts: renderFights(repeated) };
+  }
+
+  set(key: ObjectKey, entry: ObjectMemory | undefined): void {
+    if (!put(this.#entries, key, entry)) return;
+    const notable =
+      entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
+    put(this.#notable, key, notable && entry);
+    this.#onChange(key);
+  }
+
+  /** Continues from what an earlier run or another leader stored. */
+  restore(status: StackStatus | undefined, { endedJobs }: StackParent): void {
+    if (status !== undefined) {
+      for (const key of this.#entries.keys()) this.set(key, undefined);
+      for (const object of status.objects)
+        this.#update(object.id, () => ({
+          appliedRevision: object.appliedRevision,
+          ownMode: ownModeOf(object),
+        }));
+      for (const { id, mode } of status.orphans) this.#update(id, () => ({ ownMode: mode }));
+      this.#stored = EMPTY_PARENT;
+    }
+    for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
+  }
+
+  /** Merges fights and restarts that another process stored. For each object the newer record wins. */
+  mergeFights(texts: FightTexts): void {
+    for (const part of ["fights", "restarts"] as const) {
+      if (texts[part] === this.#stored[part]) continue;
+      for (const [id, stored] of readFights(texts[part]))
+        this.#update(id, (known) =>
+          lastOf(stored) > lastOf(known[part]) ? { [part]: stored } : {},
+        );
+    }
+    this.noteStored(texts);
+  }
+
+  noteStored({ fights, restarts }: FightTexts): void {
+    this.#stored = { fights, restarts };
+  }
+
+  #update(id: string, change: (known: ObjectMemory) => Partial<ObjectMemory>): void {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
+    const key = id as ObjectKey;
+    const known = this.#entries.get(key) ?? NO_MEMORY;
+    this.set(key, { ...known, ...change(known) });
+  }
+
+  #select<Value>(
+    valueOf: (entry: ObjectMemory) => Value | undefined,
+  ): ReadonlyMap<ObjectKey, Value> {
+    const values = new Map<ObjectKey, Value>();
+    for (const [key, entry] of this.#notable) put(values, key, valueOf(entry));
+    return values;
+  }
 }
 
 function lastOf({ whole }: ObjectFights): number {
   return whole?.lastMs ?? -1;
+}
+
+/** The status of a stack that is off does not show the modes of its objects. */
+function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectMemory["ownMode"] {
+  if (modeFrom === "stack" && mode === "off") return undefined;
+  return modeFrom === "object" ? mode : "none";
 }

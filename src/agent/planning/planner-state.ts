@@ -1,216 +1,240 @@
-import type { LRUCache } from "lru-cache";
-import { groupBy } from "../../core/base/group-by.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import {
-  type Desired,
-  type DryRunAnswer,
-  type EarlierManifest,
-  isPreflightKey,
-  type Look,
-  manifestAtKey,
-  RECREATION,
-} from "../../core/plan/model/look.ts";
-import type { Plan, Question } from "../../core/plan/model/plan.ts";
-import { planPass } from "../../core/plan/plan-pass.ts";
-import type { SourceReading } from "../../core/restart/source-view.ts";
-import { observeStack } from "../cache/cluster-cache.ts";
-import { rememberSource } from "../cache/references.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { answerSiblings, findSiblings } from "../siblings/siblings.ts";
-import { readEarlier } from "../source/earlier-manifests.ts";
-import { refreshTip } from "../source/tracker.ts";
-import { findSuspension, mayWrite, readHookRecord, readStackParent } from "../state/store.ts";
-import { answerQuestions } from "./cluster-queries.ts";
-import { answerDependents } from "./dependents.ts";
-import { answerOutside, forgetOutside, readOutside } from "./external-targets.ts";
+import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { RETRY_KEY } from "../../core/hooks/state.ts";
+import type { StackParent } from "../../core/inventory/stack-parent.ts";
+import { annotationOf, labelOf } from "../../core/object/live-object.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
+import { learnChanges } from "../../core/plan/memory.ts";
+import type { Look } from "../../core/plan/model/look.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { Planner } from "../../core/plan/planner.ts";
+import { findHolders } from "../../core/status/waits.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { RevisionIndex } from "../cache/revision-index.ts";
+import { put } from "../runtime/collections.ts";
+import { scopeOfKey } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { Siblings } from "../siblings/siblings.ts";
+import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+import type { QueryAnswer } from "./cluster-queries.ts";
+import { ExternalTargets } from "./external-targets.ts";
+import { GeneratedValues } from "./generated-values.ts";
+import type { Memory } from "./memory.ts";
+import { ofType, Queries, type QueryParts } from "./queries.ts";
+import { Snapshot } from "./snapshot.ts";
 
-/** Rounds of questions in one pass: sightings, revisions, dry runs, probes, fresh reads, and a spare for each. */
+/** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
 const ROUNDS_MAX = 12;
 
-/** How long a refusal of a dry run counts: what caused it, such as a policy, may go away without an event. */
-const REFUSED_MS = 60_000;
+interface Parts extends QueryParts {
+  readonly source: SourceTracker;
+  readonly state: StateStore;
+  readonly siblings: Siblings;
+  readonly cache: ClusterCache;
+  readonly queue: WorkQueue;
+  readonly planner: Pick<Planner, "plan">;
+}
 
-/** How long a commit that could not be had counts as that before it is asked for again, in milliseconds. */
-const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
-
-export interface DecidedPass {
+export interface PlannedPass {
   readonly plan: Plan;
+  /** Its maps are valid until the next pass begins. */
   readonly look: Look;
+  readonly index: RevisionIndex;
 }
 
-/**
- * LOOK and DECIDE of one pass: what the cache says, then whatever the decision still asks for. The answers of this pass
- * count for this pass; only what stays true is kept for the next one.
- */
-export async function decidePass(
-  stack: Stack,
-  desired: Desired,
-  { isOnly = false, isPreview }: { readonly isOnly?: boolean; readonly isPreview: boolean },
-): Promise<DecidedPass> {
-  const { setup } = stack;
-  const observed = await observeStack(stack, desired, !isPreview && mayWrite(stack));
-  stack.readings = observed.readings;
-  stack.looks.ring();
-  const freshlySeen = new Set<ObjectKey>();
-  let look: Look = {
-    nowMs: setup.ports.clock.now(),
-    rules: setup.rules,
-    digest: setup.ports.digest,
-    desired,
-    sightings: observed.sightings,
-    gone: observed.gone,
-    edits: observed.edits,
-    members: observed.members,
-    unlisted: observed.unlisted,
-    unlistable: observed.unlistable,
-    autoscalers: observed.autoscalers,
-    ...(observed.sources === undefined ? {} : { sources: observed.sources }),
-    unparsed: stack.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
-    isOnlyLook: isOnly || isPreview,
-    isSuspended: findSuspension(stack) !== undefined,
-    ...findSiblings(stack, observed.members, desired),
-    confirmedPrune: await findConfirmedPrune(stack, desired),
-    hooks: await readHookRecord(stack),
-    readings: observed.readings,
-    external: readOutside(stack),
-    dependents: new Map(),
-    freshlySeen,
-    earlier: new Map(stack.earlier.entries()),
-    dryRuns: new Map(stack.dryRuns.entries()),
-    probes: new Map(stack.probes.entries()),
-    versions: new Map(stack.versions.entries()),
-    memory: stack.memory,
-  };
-  let plan = planPass(stack.generated.keepIn(look));
-  for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- each round asks what the answers of the one before made askable
-    look = await addAnswers(stack, look, plan.questions);
-    plan = planPass(stack.generated.keepIn(look));
+interface PlanOptions {
+  readonly mayWrite: boolean;
+  readonly isOnlyLook: boolean;
+  /** Objects with a write whose outcome has not been recorded yet. */
+  readonly writing?: readonly ObjectKey[];
+}
+
+/** Feeds the planner: observes the cluster, answers its queries, and keeps what stays true between passes. */
+export class PlannerState {
+  readonly external: ExternalTargets;
+  readonly #setup: StackSetup;
+  readonly #parts: Parts;
+  readonly #queries: Queries;
+  readonly #snapshot = new Snapshot();
+  readonly #generated = new GeneratedValues();
+  /** Objects in Git that exist without being members. No member watch shows them. */
+  readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
+  /** Objects outside the stack that hold one of its writes. */
+  #blocking: readonly ObjectRef[] = [];
+  /** Changed since `learn` last ran. */
+  readonly #touched = new Set<ObjectKey>();
+  #needsFullPlan = true;
+  #isQuerying = false;
+  #revision = "";
+  #seenConfirmation = "";
+
+  constructor(setup: StackSetup, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
+    this.#queries = new Queries(setup, parts);
+    this.external = new ExternalTargets(setup);
   }
-  forgetOutside(stack, plan);
-  keepJudgements(stack, plan, look);
-  return { plan, look };
-}
 
-/**
- * What the server said about the drift of an object that stays as it is holds for that very version of the object: it is not
- * asked again before somebody writes it. What is reverted is another version soon.
- */
-function keepJudgements({ dryRuns }: Stack, { objects }: Plan, look: Look): void {
-  const left = new Set<string>(
-    objects.flatMap(({ drifts, ref, step }) =>
-      step === undefined && drifts.length > 0 ? [objectKey(ref.id)] : [],
-    ),
-  );
-  if (left.size === 0) return;
-  for (const [key, answer] of look.dryRuns) {
-    const [object = ""] = key.split("\n", 1);
-    if (answer.kind === "accepted" && left.has(object)) dryRuns.set(key, answer);
+  get memory(): Memory {
+    return this.#snapshot.memory;
   }
-}
 
-/** By the commit itself, or by a person in the parent. */
-async function findConfirmedPrune(stack: Stack, { revision }: Desired): Promise<string> {
-  if (stack.confirmedRevision === revision) return revision;
-  const { confirmedPrune } = (await readStackParent(stack)).content;
-  const isNews = confirmedPrune !== revision && confirmedPrune !== stack.heardConfirmation;
-  stack.heardConfirmation = confirmedPrune;
-  // Whoever confirmed it saw a tip that we may not have heard of.
-  if (isNews && confirmedPrune !== "" && (await refreshTip(stack))) stack.wakeUp.ring();
-  return confirmedPrune;
-}
-
-async function addAnswers(stack: Stack, look: Look, questions: readonly Question[]): Promise<Look> {
-  const { cluster, clock } = stack.setup.ports;
-  const [answers, earlier, external, siblings, dependents] = await Promise.all([
-    answerQuestions(questions, { cluster, clock, concurrency: stack.setup.concurrency }),
-    answerEarlier(stack, questions),
-    answerOutside(stack, questions),
-    answerSiblings(stack, questions, look),
-    answerDependents(stack, questions),
-  ]);
-  for (const [key, sighting] of answers.sightings) {
-    if (sighting.kind === "absent") stack.view.absent.add(key);
+  get isQuerying(): boolean {
+    return this.#isQuerying;
   }
-  keepAnswers(stack.dryRuns, answers.dryRuns);
-  for (const [key, answer] of answers.probes) {
-    const isLasting = answer.kind === "clean" || answer.retry !== "after-wait";
-    if (isLasting && !key.startsWith(RECREATION)) stack.probes.set(key, answer);
+
+  /** Whether the last plan held an object because of a slow request. */
+  get hasSlowObjects(): boolean {
+    return this.#snapshot.held.size > 0;
   }
-  for (const [key, reading] of answers.sources) rememberSource(stack, key, reading);
-  for (const [key, sighting] of answers.versions) {
-    if (sighting.kind !== "unreadable") stack.versions.set(key, sighting);
+
+  restore(status: StackStatus | undefined, stored: StackParent): void {
+    this.memory.restore(status, stored);
+    this.#needsFullPlan = true;
   }
-  return {
-    ...look,
-    ...siblings,
-    ...addSources(look, answers.sources),
-    versions: joinMaps(look.versions, answers.versions),
-    probes: joinMaps(look.probes, answers.probes),
-    earlier: joinMaps(look.earlier, earlier),
-    external: joinMaps(look.external, external),
-    dependents: joinMaps(look.dependents, dependents),
-    sightings: joinMaps(look.sightings, answers.sightings),
-    readings: joinMaps(look.readings, answers.readings),
-    freshlySeen: new Set([...look.freshlySeen, ...answers.sightings.keys()]),
-    dryRuns: joinMaps(look.dryRuns, answers.dryRuns),
-  };
-}
 
-function addSources(
-  { sources }: Look,
-  read: ReadonlyMap<ObjectKey, SourceReading>,
-): Pick<Look, "sources"> {
-  return sources === undefined
-    ? {}
-    : { sources: { ...sources, read: joinMaps(sources.read, read) } };
-}
-
-/** A round answers few questions of many objects: what it adds nothing to is not copied. */
-function joinMaps<Key, Value>(
-  known: ReadonlyMap<Key, Value>,
-  added: ReadonlyMap<Key, Value>,
-): ReadonlyMap<Key, Value> {
-  return added.size === 0 ? known : new Map([...known, ...added]);
-}
-
-/** Refusals are kept: the same question would be refused again. What was accepted is remembered as verified instead. */
-function keepAnswers(
-  kept: LRUCache<string, DryRunAnswer>,
-  answers: ReadonlyMap<string, DryRunAnswer>,
-): void {
-  for (const [key, answer] of answers) {
-    const isWorthKeeping = answer.kind === "refused" && answer.refusal.retry !== "after-wait";
-    if (isWorthKeeping && !isPreflightKey(key)) {
-      kept.set(key, answer, { ttl: REFUSED_MS });
+  /** @throws {ClusterError} */
+  async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
+    const { cache, siblings } = this.#parts;
+    const { index, ...first } = await this.#observe(active, options);
+    let look: Look = first;
+    let plan = this.#planOnce(look);
+    try {
+      this.#isQuerying = true;
+      for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
+        const [{ answers, slow }, external] = await Promise.all([
+          this.#queries.answer(plan.questions),
+          this.external.ask(
+            ofType(plan.questions, "external").map(({ ref, kind }) => ({ ref, kind })),
+          ),
+        ]);
+        this.#add(answers, slow);
+        if (external.size > 0)
+          look = { ...look, external: new Map([...look.external, ...external]) };
+        if (answers.some(({ ask }) => ask === "siblings"))
+          look = { ...look, siblings: siblings.describe(cache.orphans) };
+        plan = this.#planOnce(look);
+      }
+    } finally {
+      this.#isQuerying = false;
     }
+    return { plan, look, index };
   }
-}
 
-/** One check-out for each commit that is asked about; its manifests of the objects that asked are kept. */
-async function answerEarlier(
-  stack: Stack,
-  questions: readonly Question[],
-): Promise<ReadonlyMap<string, EarlierManifest>> {
-  const asked = questions.flatMap((each) => (each.ask === "manifest-at" ? [each] : []));
-  // An object at a commit that is not ours may have been written by somebody who is ahead of us: ask the repository
-  // first. When the branch moved, this pass writes nothing; when it did not, history was rewritten or we moved on.
-  if (asked.length > 0 && (await refreshTip(stack))) stack.wakeUp.ring();
-  const answers = new Map<string, EarlierManifest>();
-  for (const [commit, group] of groupBy(asked, (each) => each.commit)) {
-    // oxlint-disable-next-line no-await-in-loop -- one commit after the other: they share the parse cache
-    const manifests = await readEarlier(
-      stack,
-      commit,
-      new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest])),
+  /** Remembers what a complete plan found out, and the outcomes of its steps. */
+  learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
+    this.external.retain(plan.outside);
+    for (const [key, entry] of learnChanges(plan, results, look)) this.memory.set(key, entry);
+    for (const { ref, step, drifts } of plan.active) {
+      if (step === undefined && drifts.length > 0)
+        this.#snapshot.keepDriftAnswers(objectKey(ref.id));
+    }
+    const watched = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
+    for (const key of [...this.#touched, ...this.#unmanaged.keys()]) {
+      const ref = index.refs.get(key);
+      const seen = look.sightings.get(key);
+      const isUnmanaged =
+        seen?.kind === "present" &&
+        labelOf(seen.object, CONTROL_KEYS.partOf) !== look.rules.applySetId &&
+        results.get(key)?.kind !== "written";
+      put(this.#unmanaged, key, isUnmanaged ? ref : undefined);
+      if (ref === undefined && !look.members.has(key)) this.#snapshot.forget(key);
+    }
+    this.#touched.clear();
+    this.#blocking = findHolders(plan, look);
+    // An object may change before its watch starts, and no event would report that.
+    if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id))))
+      this.#parts.queue.requestPass();
+  }
+
+  #watchedByName(): readonly ObjectRef[] {
+    return [...this.#unmanaged.values(), ...this.#blocking];
+  }
+
+  async #observe(
+    active: ActiveRevision,
+    options: PlanOptions,
+  ): Promise<Look & Pick<PlannedPass, "index">> {
+    const { cache, requests, siblings, state } = this.#parts;
+    const { ports, rules } = this.#setup;
+    const { desired, unknownKinds } = active;
+    const observed = await cache.observe(desired, {
+      unknownKinds,
+      unmanaged: this.#watchedByName(),
+      mayWrite: options.mayWrite,
+    });
+    const nowMs = ports.clock.now();
+    const { writing = [] } = options;
+    this.#snapshot.begin(observed, nowMs);
+    this.#add(this.#queries.takeLate(), [...requests.heldKeys, ...writing]);
+    if (desired.revision !== this.#revision) {
+      this.#revision = desired.revision;
+      this.#snapshot.forgetSiblings();
+      siblings.invalidate();
+    }
+    const { content, live } = await state.read();
+    const { changed: _, ...cluster } = observed;
+    // A slow create of an object that has left Git may produce a member that no watch shows yet.
+    const unseen = writing.filter(
+      (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
-    for (const { ref, digest } of group) {
-      const key = objectKey(ref.id);
-      const answer = typeof manifests === "string" ? manifests : (manifests.get(key) ?? "lost");
-      answers.set(manifestAtKey(key, commit, digest), answer);
-      const kept = typeof answer === "string" ? { ttl: MISSING_MS[answer] } : {};
-      stack.earlier.set(manifestAtKey(key, commit, digest), answer, kept);
+    return {
+      ...cluster,
+      ...this.#snapshot.parts,
+      unlisted: new Map([
+        ...observed.unlisted,
+        ...unseen.map(
+          (key) => [scopeOfKey(key).kind, `a write to ${key} has not been answered yet`] as const,
+        ),
+      ]),
+      nowMs,
+      rules,
+      digest: ports.digest,
+      desired,
+      unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      isOnlyLook: options.isOnlyLook,
+      isSuspended: state.suspension !== undefined,
+      siblings: siblings.describe(cache.orphans),
+      confirmedPrune: active.confirmsPrune
+        ? desired.revision
+        : await this.#checkConfirmation(content.confirmedPrune),
+      hooks: { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) },
+      external: this.external.read(),
+    };
+  }
+
+  /** A prune confirmation for another commit may be for a tip that has not been fetched yet. */
+  async #checkConfirmation(commit: string): Promise<string> {
+    const isNew = !["", this.#revision, this.#seenConfirmation].includes(commit);
+    this.#seenConfirmation = commit;
+    if (isNew) await this.#parts.source.fetch();
+    return commit;
+  }
+
+  #add(answers: readonly QueryAnswer[], slow: readonly ObjectKey[]): void {
+    const { cache } = this.#parts;
+    const nowMs = this.#setup.ports.clock.now();
+    for (const answer of answers) {
+      this.#snapshot.add(answer, nowMs);
+      if (answer.ask === "source") cache.noteReference(answer.object, answer.value);
+      if (answer.ask === "object" && answer.value.kind === "absent")
+        cache.noteAbsent(answer.object);
+      if (answer.ask === "manifest-at") this.#generated.noteEarlier(answer.key, answer.value);
+    }
+    for (const key of slow) {
+      this.#snapshot.hold(key);
+      cache.noteReference(key, undefined);
     }
   }
-  return answers;
+
+  #planOnce(look: Look): Plan {
+    const changed = this.#snapshot.takeChanged();
+    const input = this.#generated.keepIn(look, changed);
+    for (const key of changed) this.#touched.add(key);
+    const isFull = this.#needsFullPlan;
+    this.#needsFullPlan = false;
+    return this.#parts.planner.plan(input, isFull ? "all" : changed);
+  }
 }

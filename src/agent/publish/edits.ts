@@ -1,10 +1,12 @@
 import type { Adoption } from "../../core/adopt/adoption.ts";
 import { SourceError } from "../../core/base/errors.ts";
 import { groupBy } from "../../core/base/group-by.ts";
+import type { PullRequestStatus } from "../../core/documents/status-document.ts";
 import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import {
   identityOf,
+  type KeptOffers,
   type Offer,
   type OfferBook,
   type OfferedDrift,
@@ -13,7 +15,28 @@ import { type NewestAdoption, planNewest } from "../../core/offer/pull-request.t
 import { findOfferRoom, takeOfferRoom } from "../../core/offer/storage.ts";
 import { dropOffers } from "../../core/offer/tracking.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import type { PublishContext } from "./context.ts";
+import type { ReportPublisher } from "./reports.ts";
+
+/** The state of the drift pull request. `PullRequestPublisher` owns it, and lends it to one update at a time. */
+export interface Proposal {
+  book: KeptOffers["book"];
+  notes: KeptOffers["notes"];
+  /** What the pull request was last built from; `undefined` if the forge has to be read. */
+  told: OfferBase | undefined;
+  /** The open pull request. */
+  pullRequest: PullRequestStatus | undefined;
+  /** The pull request is not changed before this time. */
+  dueAtMs: number;
+  /** Number and state of the newest pull request. A difference means that a person acted. */
+  newest: string;
+}
+
+export interface ProposalContext
+  extends Pick<PublishContext, "setup" | "source" | "elector" | "state"> {
+  readonly reports: Pick<ReportPublisher, "files">;
+  readonly proposal: Proposal;
+}
 
 /** What there is to offer at a commit. */
 export interface PlannedOffer extends NewestAdoption {
@@ -34,18 +57,21 @@ const ANSWERED: ReadonlySet<string> = new Set(["already", "git-moved", "no-manif
  *
  * @throws {SourceError}
  */
-export async function planOffer(stack: Stack): Promise<PlannedOffer | undefined> {
-  const { desired, offerDesk } = stack;
-  if (desired === undefined || desired.revision !== stack.tip) return undefined;
-  const wanted = wantedOf(offerDesk.book);
+export async function planOffer(context: ProposalContext): Promise<PlannedOffer | undefined> {
+  const {
+    proposal,
+    source: { desired, tip },
+  } = context;
+  if (desired === undefined || desired.revision !== tip) return undefined;
+  const wanted = wantedOf(proposal.book);
   const { adoption, later } = await planFiles(
-    stack,
+    context,
     desired,
     wanted.map(({ drift }) => drift),
   );
   const answered = adoption.refused.filter(({ reason }) => ANSWERED.has(reason));
   const gone = new Set(answered.map(({ drift }) => identityOf(drift)));
-  offerDesk.book = dropOffers(offerDesk.book, gone);
+  proposal.book = dropOffers(proposal.book, gone);
   return {
     revision: desired.revision,
     adoption: { ...adoption, refused: adoption.refused.filter((each) => !answered.includes(each)) },
@@ -60,11 +86,11 @@ export async function planOffer(stack: Stack): Promise<PlannedOffer | undefined>
  * @param drifts - The oldest first.
  */
 async function planFiles(
-  stack: Stack,
+  context: ProposalContext,
   { manifests, revision }: Desired,
   drifts: readonly OfferedDrift[],
 ): Promise<NewestAdoption> {
-  const read = openManifestFiles(stack, revision);
+  const read = openManifestFiles(context, revision);
   const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
   const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
   const inFile = groupBy(named, ({ place }) => place.file);
@@ -72,7 +98,7 @@ async function planFiles(
   const byFile = groupBy(drifts.toReversed(), ({ id }) => fileOf.get(objectKey(id)) ?? "");
   const parts: Adoption<OfferedDrift>[] = [];
   const budget = { left: READ_MAX };
-  let room = findOfferRoom(stack.offerDesk.book);
+  let room = findOfferRoom(context.proposal.book);
   let later = 0;
   for (const [file, newest] of byFile) {
     if (room.offers === 0 || budget.left < 0) {
@@ -88,7 +114,7 @@ async function planFiles(
         manifests: inFile.get(file) ?? [],
         files,
         drifts: newest.toReversed(),
-        includesRights: stack.setup.rules.offersRights,
+        includesRights: context.setup.rules.offersRights,
         budget,
       },
       room,
@@ -121,20 +147,20 @@ function joined(
 
 /** Reads the text of a file of a commit; `undefined` where none is, at a link, and for what is too large. @throws {SourceError} */
 function openManifestFiles(
-  stack: Stack,
+  context: ProposalContext,
   revision: string,
 ): (path: string) => Promise<string | undefined> {
-  const { source } = stack.setup.ports;
+  const { source } = context.setup.ports;
   let entries: Promise<readonly TreeEntry[]> | undefined;
   return async (path) => {
     entries ??= source.readTree(revision);
     const found = (await entries).find((entry) => entry.path === path);
-    return found?.kind === "file" ? await readText(stack, found.oid) : undefined;
+    return found?.kind === "file" ? await readText(context, found.oid) : undefined;
   };
 }
 
 /** Only UTF-8 files of up to 4 MiB are edited. */
-async function readText({ setup }: Stack, oid: string): Promise<string | undefined> {
+async function readText({ setup }: ProposalContext, oid: string): Promise<string | undefined> {
   try {
     return await setup.ports.source.readText(oid);
   } catch (error) {
@@ -157,21 +183,21 @@ export interface OfferBase {
 }
 
 /** Whether the forge has all that there is to offer: a delivery would change nothing. */
-export function isTold(stack: Stack): boolean {
-  const { told } = stack.offerDesk;
+export function isTold(context: ProposalContext): boolean {
+  const { told } = context.proposal;
   if (told === undefined) return false;
-  const now = offerBaseOf(stack, told.answered);
+  const now = offerBaseOf(context, told.answered);
   return told.revision === now.revision && told.report === now.report && told.wanted === now.wanted;
 }
 
 export function offerBaseOf(
-  { desired, desk, offerDesk, tip }: Stack,
+  { source: { desired, tip }, reports, proposal }: ProposalContext,
   answered: ReadonlySet<string> = new Set(),
 ): OfferBase {
   return {
     revision: desired?.revision === tip ? tip : "",
-    report: desk.files,
-    wanted: wantedText(dropOffers(wantedOf(offerDesk.book), answered)),
+    report: reports.files,
+    wanted: wantedText(dropOffers(wantedOf(proposal.book), answered)),
     answered,
   };
 }

@@ -12,10 +12,9 @@ import { explainEdit, explainFight } from "../../core/messages/drift.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
 import { uidOf } from "../../core/object/live-object.ts";
-import { objectKey } from "../../core/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 
 /** Events of one pass; a pass with more news says the first ones, the status says all. */
 const EVENTS_MAX = 200;
@@ -28,17 +27,39 @@ const PATHS_MAX = 5;
  * An event that cannot be written is not worth failing for: it is logged.
  */
 export async function recordEvents(
-  stack: Stack,
-  plan: Plan,
-  pass: { readonly previous: StackStatus; readonly drift: readonly DriftStatus[] },
+  setup: StackSetup,
+  status: StackStatus,
+  {
+    plan,
+    previous,
+    drift,
+  }: {
+    readonly plan: Plan;
+    readonly previous: StackStatus;
+    readonly drift: readonly DriftStatus[];
+  },
 ): Promise<void> {
-  const before = new Map(pass.previous.objects.map((each) => [each.id, each] as const));
-  const drifts = groupBy(pass.drift, (each) => each.id);
-  const fights = groupBy(findFought(stack.status, pass.previous), (each) => each.id);
-  const restarts = findFreshRestarts(stack.status, pass.previous);
-  logRestarts(stack, restarts);
-  const name = nameObjects(stack.status);
-  const news = stack.status.objects.flatMap((object) => {
+  if (status === previous && drift.length === 0) return;
+  const drifts = groupBy(drift, (each) => each.id);
+  const fights = groupBy(findFought(status, previous), (each) => each.id);
+  const restarts = findFreshRestarts(status, previous);
+  logRestarts(setup, restarts);
+  const concerned = new Set([
+    ...drifts.keys(),
+    ...fights.keys(),
+    ...restarts.flatMap(({ consumers }) => consumers),
+  ]);
+  // An unchanged object keeps the identity of its status.
+  function findChanged(one: StackStatus, other: StackStatus): readonly ObjectStatus[] {
+    return one.objects.filter((each, at) => each !== other.objects[at] || concerned.has(each.id));
+  }
+  const before = new Map(findChanged(previous, status).map((each) => [each.id, each]));
+  let naming: Naming | undefined;
+  function name(...subject: Parameters<Naming>): string {
+    naming ??= nameObjects(status);
+    return naming(...subject);
+  }
+  const news = findChanged(status, previous).flatMap((object) => {
     const { id } = object;
     const found = {
       drift: drifts.get(id) ?? [],
@@ -47,15 +68,13 @@ export async function recordEvents(
     };
     return newsOf({ object, before: before.get(id), ...found }, name);
   });
-  if (news.length === 0) return;
-  const objects = new Map<string, ObjectPlan>(
-    plan.objects.map((each) => [objectKey(each.ref.id), each] as const),
+  await Promise.all(
+    news.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
+      const planned = plan.objects[status.objects.findIndex((each) => each.id === id)];
+      if (planned !== undefined)
+        await recordEvent(setup, { regarding: regardingOf(planned), ...event });
+    }),
   );
-  const events = news.flatMap(({ id, ...event }) => {
-    const planned = objects.get(id);
-    return planned === undefined ? [] : [{ regarding: regardingOf(planned), ...event }];
-  });
-  await Promise.all(events.slice(0, EVENTS_MAX).map(async (event) => recordEvent(stack, event)));
 }
 
 /** What an event says, and of which object. */
@@ -168,7 +187,7 @@ function slowedNews({ object, before }: Seen): readonly Note[] {
 }
 
 /** What the log tells of restarts, for those who look for a source. */
-function logRestarts({ setup }: Stack, restarts: readonly RestartStatus[]): void {
+function logRestarts(setup: StackSetup, restarts: readonly RestartStatus[]): void {
   for (const restart of restarts) {
     const { consumers } = restart;
     setup.ports.log.info(explainRestart(restart), {
@@ -178,8 +197,8 @@ function logRestarts({ setup }: Stack, restarts: readonly RestartStatus[]): void
   }
 }
 
-async function recordEvent(stack: Stack, event: ClusterEvent): Promise<void> {
-  const { cluster, log } = stack.setup.ports;
+async function recordEvent(setup: StackSetup, event: ClusterEvent): Promise<void> {
+  const { cluster, log } = setup.ports;
   try {
     await cluster.recordEvent(event);
   } catch (error) {

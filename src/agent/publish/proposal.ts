@@ -8,11 +8,13 @@ import { reportPaths } from "../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
-import { holdsStack } from "../leader/elector.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { writeParent } from "../state/store.ts";
-import { offerBaseOf, type PlannedOffer, planOffer } from "./edits.ts";
-import type { OfferDesk } from "./pull-requests.ts";
+import {
+  offerBaseOf,
+  type PlannedOffer,
+  type Proposal,
+  type ProposalContext,
+  planOffer,
+} from "./edits.ts";
 
 /** Why one of our own is closed. */
 const NOTHING_LEFT =
@@ -30,125 +32,125 @@ const ROW_MS = 86_400_000;
  *
  * @throws {SourceError} @throws {ForgeError}
  */
-export async function makeOffer(stack: Stack): Promise<OfferOutcome> {
-  const { offerDesk, setup } = stack;
+export async function makeOffer(context: ProposalContext): Promise<OfferOutcome> {
+  const { proposal, setup } = context;
   const { offers } = setup.ports;
   const { pullRequest } = setup.config.reports;
   if (offers === undefined || pullRequest === undefined) return "same";
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
-  const known = Math.max(0, ...offerDesk.book.map((each) => each.pullRequest));
+  const known = Math.max(0, ...proposal.book.map((each) => each.pullRequest));
   const seen = await offers.forge.findPullRequest({ ...branches, known });
-  const isSame = !noteSeen(stack, seen);
-  if (isSame && setup.ports.clock.now() < offerDesk.dueAtMs) return "early";
-  return await remakeOffer({ stack, offers, seen, branches });
+  const isSame = !noteSeen(context, seen);
+  if (isSame && setup.ports.clock.now() < proposal.dueAtMs) return "early";
+  return await remakeOffer({ context, offers, seen, branches });
 }
 
 async function remakeOffer(making: OfferMaking): Promise<OfferOutcome> {
-  const { stack, seen, branches } = making;
-  const { offerDesk } = stack;
-  const isOpened = seen !== undefined && seen.number > offerDesk.notes.newest;
-  const book = isOpened ? nameOpened(offerDesk.book, seen.number) : offerDesk.book;
-  offerDesk.book = answerOffers(book, seen, branches.base);
-  if (seen?.state === "open" && seen.base !== branches.base) return leaveOffer(stack, seen);
-  const base = offerBaseOf(stack);
-  const planned = await planOffer(stack);
+  const { context, seen, branches } = making;
+  const { proposal } = context;
+  const isOpened = seen !== undefined && seen.number > proposal.notes.newest;
+  const book = isOpened ? nameOpened(proposal.book, seen.number) : proposal.book;
+  proposal.book = answerOffers(book, seen, branches.base);
+  if (seen?.state === "open" && seen.base !== branches.base) return leaveOffer(context, seen);
+  const base = offerBaseOf(context);
+  const planned = await planOffer(context);
   const outcome = planned === undefined ? "same" : await tellForge(making, planned);
-  if (outcome !== "lost") offerDesk.told = { ...base, ...planned?.told };
+  if (outcome !== "lost") proposal.told = { ...base, ...planned?.told };
   return outcome;
 }
 
 /** @returns whether it is another one than at the last look, or in another state. */
-function noteSeen({ offerDesk }: Stack, seen: PullRequest | undefined): boolean {
+function noteSeen({ proposal }: ProposalContext, seen: PullRequest | undefined): boolean {
   const newest = seen === undefined ? "" : `${seen.number} ${seen.state}`;
-  const isNews = newest !== offerDesk.newest;
-  offerDesk.newest = newest;
+  const isNews = newest !== proposal.newest;
+  proposal.newest = newest;
   // Whatever fails after this, the status is to name none that is over.
-  if (seen?.state !== "open") offerDesk.pullRequest = undefined;
+  if (seen?.state !== "open") proposal.pullRequest = undefined;
   return isNews;
 }
 
 /** People pointed it at another branch: it stays as it is, and no second one stands beside it. */
-function leaveOffer(stack: Stack, { number, url, base }: PullRequest): OfferOutcome {
-  const { offerDesk } = stack;
-  const offered = offerDesk.book.filter((each) => each.pullRequest === number).length;
-  showPullRequest(offerDesk, { number, url, offered, base });
-  offerDesk.told = offerBaseOf(stack);
+function leaveOffer(context: ProposalContext, { number, url, base }: PullRequest): OfferOutcome {
+  const { proposal } = context;
+  const offered = proposal.book.filter((each) => each.pullRequest === number).length;
+  showPullRequest(proposal, { number, url, offered, base });
+  proposal.told = offerBaseOf(context);
   return "same";
 }
 
 /** Equal facts are no news. */
-function showPullRequest(offerDesk: OfferDesk, shown: PullRequestStatus): void {
-  if (JSON.stringify(shown) !== JSON.stringify(offerDesk.pullRequest)) {
-    offerDesk.pullRequest = shown;
+function showPullRequest(proposal: Proposal, shown: PullRequestStatus): void {
+  if (JSON.stringify(shown) !== JSON.stringify(proposal.pullRequest)) {
+    proposal.pullRequest = shown;
   }
 }
 
 async function tellForge(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { stack, offers, seen } = making;
+  const { context, offers, seen } = making;
   if (planned.adoption.edited.length > 0) return await offerEdit(making, planned);
-  return await endOffer(stack, offers.forge, seen);
+  return await endOffer(context, offers.forge, seen);
 }
 
 async function endOffer(
-  stack: Stack,
+  context: ProposalContext,
   forge: ForgePort,
   seen: PullRequest | undefined,
 ): Promise<OfferOutcome> {
-  const { offerDesk } = stack;
-  offerDesk.pullRequest = undefined;
+  const { proposal } = context;
+  proposal.pullRequest = undefined;
   if (seen?.state !== "open") return "same";
-  offerDesk.book = enterPullRequest(offerDesk.book, seen.number, new Set());
-  noteClose(stack, seen.number);
-  await keepOffers(stack);
+  proposal.book = enterPullRequest(proposal.book, seen.number, new Set());
+  noteClose(context, seen.number);
+  await keepOffers(context);
   await forge.closePullRequest(seen.number);
-  offerDesk.newest = `${seen.number} closed`;
+  proposal.newest = `${seen.number} closed`;
   // Also when the comment is refused.
-  paceOffer(stack, offerDesk.notes.closedAtMs);
+  paceOffer(context, proposal.notes.closedAtMs);
   await forge.comment(seen.number, NOTHING_LEFT);
   return "changed";
 }
 
-function noteClose({ offerDesk, setup }: Stack, number: number): void {
-  const { notes } = offerDesk;
+function noteClose({ proposal, setup }: ProposalContext, number: number): void {
+  const { notes } = proposal;
   const nowMs = setup.ports.clock.now();
   const isInRow = Math.abs(nowMs - notes.closedAtMs) < ROW_MS;
   // A close that was refused is no second one.
   const more = notes.closed === number ? 0 : 1;
   const ownCloses = isInRow ? notes.ownCloses + more : 1;
-  offerDesk.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
+  proposal.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
 }
 
 /** What one offer needs. */
 interface OfferMaking {
-  readonly stack: Stack;
+  readonly context: ProposalContext;
   readonly offers: OfferPorts;
   readonly seen: PullRequest | undefined;
   readonly branches: { readonly head: string; readonly base: string };
 }
 
 async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
-  const { stack, offers, seen } = making;
-  const { offerDesk } = stack;
+  const { context, offers, seen } = making;
+  const { proposal } = context;
   const { adoption, revision } = planned;
-  const rendered = await render(stack, offers.forge, planned);
+  const rendered = await render(context, offers.forge, planned);
   const pushed = await pushEdit(making, {
     base: revision,
-    files: new Map([...stack.desk.files, ...adoption.files]),
+    files: new Map([...context.reports.files, ...adoption.files]),
     message: rendered.message,
   });
   if (pushed === "lost") return "lost";
-  if (pushed === "empty") return await endOffer(stack, offers.forge, seen);
+  if (pushed === "empty") return await endOffer(context, offers.forge, seen);
   const offered = new Set(adoption.edited.map(({ drift }) => identityOf(drift)));
   if (seen?.state !== "open") {
-    offerDesk.notes = { ...offerDesk.notes, newest: seen?.number ?? 0, isUnlabelled: true };
-    offerDesk.book = enterPullRequest(offerDesk.book, OPENING, offered);
-    await keepOffers(stack);
+    proposal.notes = { ...proposal.notes, newest: seen?.number ?? 0, isUnlabelled: true };
+    proposal.book = enterPullRequest(proposal.book, OPENING, offered);
+    await keepOffers(context);
   }
   const { made, isChanged } = await showEdit(making, rendered);
-  offerDesk.book = enterPullRequest(offerDesk.book, made.number, offered);
+  proposal.book = enterPullRequest(proposal.book, made.number, offered);
   const { number, url } = made;
-  offerDesk.newest = `${number} open`;
-  showPullRequest(offerDesk, { number, url, offered: offered.size });
+  proposal.newest = `${number} open`;
+  showPullRequest(proposal, { number, url, offered: offered.size });
   return pushed === "pushed" || isChanged ? "changed" : "same";
 }
 
@@ -156,20 +158,20 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
  * Before the forge opens or closes one: whoever goes on after a kill, or without its answer, is to know whose doing it was, so
  * that a person's close is one and ours is none.
  */
-async function keepOffers(stack: Stack): Promise<void> {
-  if (!holdsStack(stack)) {
+async function keepOffers(context: ProposalContext): Promise<void> {
+  if (!context.elector.isLeader) {
     throw new SourceError("lost-race", "another process now holds the stack's Lease");
   }
-  await writeParent(stack, () => ({ offers: renderOffers(stack.offerDesk) }));
+  await context.state.write(() => ({ offers: renderOffers(context.proposal) }));
 }
 
 async function pushEdit(
-  { stack, offers, seen, branches }: OfferMaking,
+  { context, offers, seen, branches }: OfferMaking,
   edit: Omit<OfferChange, "expected">,
 ): Promise<RebuiltOffer["kind"]> {
-  const { offerDesk } = stack;
+  const { proposal } = context;
   const tip = await offers.branch.findTip();
-  const ends = [offerDesk.notes.pushed, seen?.state === "merged" ? seen.headCommit : ""];
+  const ends = [proposal.notes.pushed, seen?.state === "merged" ? seen.headCommit : ""];
   if (tip !== undefined && !tip.isOurs && !ends.includes(tip.commit)) {
     throw new SourceError(
       "push-refused",
@@ -177,8 +179,8 @@ async function pushEdit(
     );
   }
   const rebuilt = await offers.branch.rebuild({ ...edit, expected: tip?.commit });
-  if ("commit" in rebuilt && rebuilt.commit !== offerDesk.notes.pushed) {
-    offerDesk.notes = { ...offerDesk.notes, pushed: rebuilt.commit };
+  if ("commit" in rebuilt && rebuilt.commit !== proposal.notes.pushed) {
+    proposal.notes = { ...proposal.notes, pushed: rebuilt.commit };
   }
   return rebuilt.kind;
 }
@@ -204,7 +206,7 @@ async function showEdit(
 }
 
 async function render(
-  { offerDesk, setup }: Stack,
+  { proposal, setup }: ProposalContext,
   forge: ForgePort,
   { adoption, later }: PlannedOffer,
 ): Promise<RenderedOffer> {
@@ -212,7 +214,7 @@ async function render(
   const { path, branch } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   const page = await forge.findFilePage({ branch, path: markdown });
-  const offers = new Map(offerDesk.book.map((each): [OfferedDrift, Offer] => [each.drift, each]));
+  const offers = new Map(proposal.book.map((each): [OfferedDrift, Offer] => [each.drift, each]));
   return renderOffer({
     stack: config.name,
     cluster: clusterName,
@@ -229,13 +231,13 @@ async function render(
  *
  * @throws {ForgeError}
  */
-export async function labelOffer({ offerDesk, setup }: Stack): Promise<void> {
-  const { isUnlabelled, newest } = offerDesk.notes;
-  const { number } = offerDesk.pullRequest ?? { number: 0 };
+export async function labelOffer({ proposal, setup }: ProposalContext): Promise<void> {
+  const { isUnlabelled, newest } = proposal.notes;
+  const { number } = proposal.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;
   const { labels = [] } = setup.config.reports.pullRequest ?? {};
   if (labels.length > 0) await setup.ports.offers?.forge.addLabels(number, labels);
-  offerDesk.notes = { ...offerDesk.notes, isUnlabelled: false };
+  proposal.notes = { ...proposal.notes, isUnlabelled: false };
 }
 
 /** What comes and goes is not offered in a new one each time: each one that we closed doubles the wait for the next, so often at most. */
@@ -247,9 +249,9 @@ const DOUBLINGS_MAX = 6;
  *
  * @param sinceMs epoch milliseconds of that.
  */
-export function paceOffer({ offerDesk, setup }: Stack, sinceMs: number): void {
-  const { ownCloses } = offerDesk.notes;
-  const isOpen = offerDesk.pullRequest !== undefined;
+export function paceOffer({ proposal, setup }: ProposalContext, sinceMs: number): void {
+  const { ownCloses } = proposal.notes;
+  const isOpen = proposal.pullRequest !== undefined;
   const doublings = isOpen ? 0 : Math.min(Math.max(ownCloses - 1, 0), DOUBLINGS_MAX);
-  offerDesk.dueAtMs = sinceMs + setup.config.reports.everyMs * 2 ** doublings;
+  proposal.dueAtMs = sinceMs + setup.config.reports.everyMs * 2 ** doublings;
 }

@@ -1,210 +1,187 @@
 import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
-import type { PullRequestStatus } from "../../core/documents/status-document.ts";
-import { type KeptOffers, NO_NOTES } from "../../core/offer/offer.ts";
-import { readOffers } from "../../core/offer/storage.ts";
+import { NO_NOTES } from "../../core/offer/offer.ts";
+import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
-import { holdsStack } from "../leader/elector.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { isTold, type OfferBase } from "./edits.ts";
-import { labelOffer, makeOffer, type OfferOutcome, paceOffer } from "./proposal.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { PublishContext } from "./context.ts";
+import { isTold, type Proposal, type ProposalContext } from "./edits.ts";
+import { labelOffer, makeOffer, paceOffer } from "./proposal.ts";
+import type { ReportPublisher } from "./reports.ts";
 
-/** Until a forge or a repository that refused is asked again, in milliseconds. */
 const RETRY_MS = 30_000;
 
-/** The same after a lost race, and how many of them in a row are no refusal. */
+/** After a branch moved during an update. */
 const RACE_RETRY_MS = 1_000;
+
+/** Lost races in a row that are not reported as an error. */
 const LOST_RACES_MAX = 5;
 
-/**
- * Hands what a pass found to the stack's pull request. Never waits for the forge: one delivery runs at a time, beside the
- * passes. A forge that refuses costs nothing but the delay: the book keeps what there is to offer.
- */
-export function offerDrift(stack: Stack, look: Omit<OfferLook, "nowMs">): void {
-  const { offerDesk, setup } = stack;
-  if (setup.ports.offers === undefined) return;
-  const nowMs = setup.ports.clock.now();
-  offerDesk.book = noteOffers(offerDesk.book, { ...look, nowMs }, setup.offerRules);
-  if (isTold(stack)) return;
-  offerDesk.hasNews = true;
-  startDelivery(stack);
-}
-
-/** Takes over what an earlier run kept: what it offered, and how long to wait after it closed its own ones. */
-export function resumeOffers(stack: Stack, text: string): void {
-  const { offerDesk, setup } = stack;
-  const { book, notes } = readOffers(text);
-  offerDesk.book = book;
-  offerDesk.notes = notes;
-  if (notes.ownCloses === 0) return;
-  offerDesk.newest = `${notes.closed} closed`;
-  // A clock that was wrong may have said a time to come.
-  paceOffer(stack, Math.min(notes.closedAtMs, setup.ports.clock.now()));
-  // What people say there, and an open one, is heard of at once.
-  offerDesk.isAsked = true;
-}
-
-/** Somebody says that something happened at the forge, perhaps what we did there: it is asked at once, and changed at our pace. */
-export function askForge(stack: Stack): void {
-  if (stack.setup.ports.offers === undefined) return;
-  stack.offerDesk.told = undefined;
-  stack.offerDesk.isAsked = true;
-  stack.wakeUp.ring();
-}
-
-/** Waits until what there is to offer now is offered, refused, or due later. */
-export async function settleOffer({ offerDesk }: Stack): Promise<void> {
-  while (offerDesk.delivery !== undefined) {
-    // oxlint-disable-next-line no-await-in-loop -- a delivery may start the next one
-    await offerDesk.delivery;
-  }
-}
-
-function startDelivery(stack: Stack): void {
-  const { offerDesk, setup } = stack;
-  if (offerDesk.delivery !== undefined) return;
-  if (!holdsStack(stack)) {
-    // Another process speaks for the stack, and knows better by now what there is to offer.
-    offerDesk.told = undefined;
-    return scheduleDelivery(stack, RETRY_MS);
-  }
-  const dueAtMs = offerDesk.isAsked ? 0 : offerDesk.dueAtMs;
-  const dueInMs = Math.max(dueAtMs, offerDesk.retryAtMs) - setup.ports.clock.now();
-  if (dueInMs > 0) {
-    scheduleDelivery(stack, dueInMs);
-    return;
-  }
-  offerDesk.stopTimer();
-  offerDesk.hasNews = false;
-  offerDesk.isAsked = false;
-  offerDesk.delivery = deliver(stack).finally(() => {
-    offerDesk.delivery = undefined;
-    if (offerDesk.hasNews) startDelivery(stack);
-  });
-}
-
-async function deliver(stack: Stack): Promise<void> {
-  const { offerDesk, refusals } = stack;
-  const { pullRequest, book, notes } = offerDesk;
-  try {
-    const outcome = await makeOffer(stack);
-    offerDesk.lostRaces = outcome === "lost" ? offerDesk.lostRaces + 1 : 0;
-    if (outcome === "lost") return retryRace(stack);
-    if (outcome === "changed") paceOffer(stack, stack.setup.ports.clock.now());
-    await labelOffer(stack);
-    const isOver = refusals.delete("forge");
-    const isKept = offerDesk.book === book && offerDesk.notes === notes;
-    const isNews = isOver || !isKept || offerDesk.pullRequest !== pullRequest;
-    // The status tells of it, and the parent keeps the book.
-    if (isNews) stack.wakeUp.ring();
-    scheduleNext(stack, outcome);
-  } catch (error) {
-    if (!(error instanceof AgentError)) throw error;
-    noteRefusal(stack, error);
-  }
-}
-
-function scheduleNext(stack: Stack, outcome: OfferOutcome): void {
-  const { offerDesk, setup } = stack;
-  const isDeclined = offerDesk.book.some((each) => each.isDeclined);
-  if (outcome === "early") {
-    const dueInMs = offerDesk.dueAtMs - setup.ports.clock.now();
-    scheduleDelivery(stack, Math.min(dueInMs, setup.config.reports.everyMs));
-  } else if (offerDesk.pullRequest !== undefined || isDeclined) {
-    // A person may close or merge it, or open it again, and nobody tells.
-    scheduleDelivery(stack, setup.config.reports.everyMs);
-  }
-}
-
-/** A branch moved meanwhile: what is to be done about that is soon known. */
-function retryRace(stack: Stack): void {
-  const { offerDesk } = stack;
-  if (offerDesk.lostRaces > LOST_RACES_MAX) {
-    throw new SourceError("lost-race", "its head or base branch keeps changing during the update");
-  }
-  offerDesk.told = undefined;
-  scheduleDelivery(stack, RACE_RETRY_MS);
-}
-
-/** Never later than it was to be: who waits for a time to change something does not keep the forge from being asked. */
-function scheduleDelivery(stack: Stack, delayMs: number): void {
-  const { offerDesk, setup } = stack;
-  const { clock } = setup.ports;
-  const ringsAtMs = clock.now() + delayMs;
-  if (offerDesk.ringsAtMs <= ringsAtMs) return;
-  offerDesk.stopTimer();
-  offerDesk.ringsAtMs = ringsAtMs;
-  const stop = clock.after(delayMs, () => {
-    offerDesk.ringsAtMs = Number.POSITIVE_INFINITY;
-    // A timer may ring a little before the clock says so. What is due later stays so, and what people say is heard of meanwhile.
-    if (offerDesk.dueAtMs <= ringsAtMs) offerDesk.dueAtMs = 0;
-    if (offerDesk.retryAtMs <= ringsAtMs) offerDesk.retryAtMs = 0;
-    offerDesk.isAsked = true;
-    startDelivery(stack);
-  });
-  offerDesk.stopTimer = () => {
-    offerDesk.ringsAtMs = Number.POSITIVE_INFINITY;
-    stop();
-  };
-}
-
-function noteRefusal(stack: Stack, error: AgentError): void {
-  const { offerDesk, refusals, setup, wakeUp } = stack;
-  const { clock, log } = setup.ports;
-  const { pullRequest } = offerDesk;
-  const what =
-    pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
-  const message = `cannot update ${what}: ${error.message}`;
-  if (refusals.get("forge")?.message !== message) {
-    log.warn(message, { stack: setup.config.name, code: error.code });
-    refusals.set("forge", { id: "", code: error.code, message });
-    wakeUp.ring();
-  }
-  const asked = error instanceof ForgeError ? error.retryAtMs : undefined;
-  offerDesk.told = undefined;
-  offerDesk.retryAtMs = Math.max(clock.now() + RETRY_MS, asked ?? 0);
-  scheduleDelivery(stack, offerDesk.retryAtMs - clock.now());
-}
-
-/** What is known of a stack's pull request between passes. */
-export interface OfferDesk {
-  book: KeptOffers["book"];
-  notes: KeptOffers["notes"];
-  /** What the forge was last told; `undefined` before it was asked. */
-  told: OfferBase | undefined;
-  /** The open one, for the status. */
-  pullRequest: PullRequestStatus | undefined;
-  /** A delivery is under way: what comes meanwhile is delivered after it. */
-  delivery: Promise<void> | undefined;
-  hasNews: boolean;
-  /** Epoch milliseconds before which a forge that refused is not asked again. */
-  retryAtMs: number;
-  /** Epoch milliseconds before which a pull request that was made is not made anew. */
-  dueAtMs: number;
-  /** Number and state of the newest one, as the forge had it last: another one is a person's word. */
-  newest: string;
-  /** Somebody said that something happened at the forge: it is asked, also before `dueAtMs`. */
-  isAsked: boolean;
-  /** Deliveries in a row before which a branch moved. */
-  lostRaces: number;
-  /** Epoch milliseconds at which the timer of the next delivery rings; infinite: there is none. */
-  ringsAtMs: number;
-  stopTimer: () => void;
-}
-
-export function openOfferDesk(): OfferDesk {
-  return {
+/** Keeps the stack's drift pull request up to date, one update at a time. While the forge is down, the changes wait. */
+export class PullRequestPublisher {
+  readonly #context: PublishContext;
+  readonly #timer: Timer;
+  readonly #proposal: Proposal = {
     book: [],
     notes: NO_NOTES,
     told: undefined,
     pullRequest: undefined,
-    delivery: undefined,
-    hasNews: false,
-    retryAtMs: 0,
     dueAtMs: 0,
     newest: "",
-    isAsked: false,
-    lostRaces: 0,
-    ringsAtMs: Number.POSITIVE_INFINITY,
-    stopTimer: () => undefined,
   };
+  readonly #update: ProposalContext;
+  #delivery: Promise<void> | undefined;
+  #needsDelivery = false;
+  /** The forge is read even though no change is due yet. */
+  #needsRead = false;
+  #lostRaces = 0;
+  #retryAtMs = 0;
+  #timerAtMs = Infinity;
+
+  constructor(context: PublishContext, reports: Pick<ReportPublisher, "files">) {
+    const { elector, setup, source, state } = context;
+    this.#context = context;
+    this.#timer = new Timer(setup.ports.clock);
+    this.#update = { elector, setup, source, state, reports, proposal: this.#proposal };
+  }
+
+  get proposal(): Readonly<Proposal> {
+    return this.#proposal;
+  }
+
+  /** For the state ConfigMap. */
+  get storedText(): string {
+    return renderOffers(this.#proposal);
+  }
+
+  /** Continues from the stored proposals, if there is a state ConfigMap. */
+  restore(text: string | undefined): void {
+    this.#proposal.told = undefined;
+    if (text === undefined) return;
+    const { book, notes } = readOffers(text);
+    Object.assign(this.#proposal, { book, notes });
+    if (notes.ownCloses === 0) return;
+    this.#proposal.newest = `${notes.closed} closed`;
+    // A wrong clock may have stored a future time.
+    paceOffer(this.#update, Math.min(notes.closedAtMs, this.#now()));
+    this.#needsRead = true;
+  }
+
+  publish(found: Omit<OfferLook, "nowMs">): void {
+    const { offerRules, ports } = this.#context.setup;
+    if (ports.offers === undefined) return;
+    this.#proposal.book = noteOffers(
+      this.#proposal.book,
+      { ...found, nowMs: this.#now() },
+      offerRules,
+    );
+    if (isTold(this.#update)) return;
+    this.#needsDelivery = true;
+    this.#start();
+  }
+
+  /** After a webhook, the forge is read at once. Changes keep their rate limit. */
+  refresh(): void {
+    if (this.#context.setup.ports.offers === undefined) return;
+    this.#proposal.told = undefined;
+    this.#needsRead = true;
+    this.#context.queue.requestPass();
+  }
+
+  /** Waits until the update is done, has failed or is due later. */
+  async settle(): Promise<void> {
+    while (this.#delivery !== undefined) await this.#delivery;
+  }
+
+  stop(): void {
+    this.#timerAtMs = Infinity;
+    this.#timer.stop();
+  }
+
+  #start(): void {
+    if (this.#delivery !== undefined) return;
+    if (!this.#context.elector.isLeader) return this.#retry(RETRY_MS);
+    const dueInMs =
+      Math.max(this.#needsRead ? 0 : this.#proposal.dueAtMs, this.#retryAtMs) - this.#now();
+    if (dueInMs > 0) return this.#schedule(dueInMs);
+    this.stop();
+    this.#needsDelivery = false;
+    this.#needsRead = false;
+    this.#delivery = this.#deliver()
+      .catch((error: unknown) => this.#fail(error))
+      .finally(() => {
+        this.#delivery = undefined;
+        if (this.#needsDelivery) this.#start();
+      });
+  }
+
+  async #deliver(): Promise<void> {
+    const { errors, queue, setup } = this.#context;
+    const before = { ...this.#proposal };
+    const outcome = await makeOffer(this.#update);
+    this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
+    if (this.#lostRaces > LOST_RACES_MAX)
+      throw new SourceError(
+        "lost-race",
+        "its head or base branch keeps changing during the update",
+      );
+    if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
+    if (outcome === "changed") paceOffer(this.#update, this.#now());
+    await labelOffer(this.#update);
+    const { book, notes, pullRequest, dueAtMs } = this.#proposal;
+    // The next pass updates the status and the state ConfigMap.
+    if (
+      errors.clear("forge") ||
+      book !== before.book ||
+      notes !== before.notes ||
+      pullRequest !== before.pullRequest
+    )
+      queue.requestPass();
+    const { everyMs } = setup.config.reports;
+    if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
+    // People may close, merge or reopen it without a webhook.
+    else if (pullRequest !== undefined || book.some((each) => each.isDeclined))
+      this.#schedule(everyMs);
+  }
+
+  #fail(error: unknown): void {
+    if (!(error instanceof AgentError)) throw error;
+    const { errors, queue } = this.#context;
+    const { pullRequest } = this.#proposal;
+    const subject =
+      pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
+    if (
+      errors.set("forge", {
+        code: error.code,
+        message: `cannot update ${subject}: ${error.message}`,
+      })
+    )
+      queue.requestPass();
+    const requestedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
+    this.#retryAtMs = Math.max(this.#now() + RETRY_MS, requestedMs ?? 0);
+    this.#retry(this.#retryAtMs - this.#now());
+  }
+
+  #retry(delayMs: number): void {
+    this.#proposal.told = undefined;
+    this.#schedule(delayMs);
+  }
+
+  /** Never postpones the timer: waiting to make a change must not delay reading the forge. */
+  #schedule(delayMs: number): void {
+    const atMs = this.#now() + delayMs;
+    if (this.#timerAtMs <= atMs) return;
+    this.#timerAtMs = atMs;
+    this.#timer.set(delayMs, () => {
+      this.#timerAtMs = Infinity;
+      // A timer can fire slightly before the clock reaches its time.
+      if (this.#proposal.dueAtMs <= atMs) this.#proposal.dueAtMs = 0;
+      if (this.#retryAtMs <= atMs) this.#retryAtMs = 0;
+      this.#needsRead = true;
+      this.#start();
+    });
+  }
+
+  #now(): number {
+    return this.#context.setup.ports.clock.now();
+  }
 }

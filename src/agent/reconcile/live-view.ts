@@ -10,8 +10,7 @@ import type {
 } from "../../core/report/page-document.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { PassStep } from "../apply/executor.ts";
-import type { PassOutcome } from "./pass.ts";
-import type { Stack } from "./reconciler.ts";
+import type { PassOutcome, Reconciler } from "./reconciler.ts";
 
 /** What a running agent shows: the stacks as their last passes left them. In memory only. */
 export interface LiveView {
@@ -24,11 +23,12 @@ export interface LiveView {
 export interface LiveRecord {
   readonly view: LiveView;
   /** Takes what a pass of the stack did. */
-  take(stack: Stack, outcome: PassOutcome): void;
+  take(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
 export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig[]): LiveRecord {
   const shown = new Map(stacks.map((each) => [each.name, firstView(each)] as const));
+  const described: DescribedEdges = new WeakMap();
   const listeners = new Set<() => void>();
   return {
     view: {
@@ -45,10 +45,12 @@ export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig
       const before = shown.get(name) ?? firstView(stack.setup.config);
       shown.set(name, {
         ...before,
-        status: outcome.status,
-        lookedAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
-        edges: edgesOf(stack.desired?.graph),
-        passes: recordHistory(before.passes, outcome),
+        status: stack.status,
+        edges: edgesOf(stack.source.desired?.graph, described),
+        ...(outcome && {
+          lookedAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
+          passes: recordHistory(before.passes, outcome),
+        }),
       });
       for (const onChange of listeners) onChange();
     },
@@ -73,10 +75,9 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
   };
 }
 
-/** A graph lives as long as its commit is in force: it is described once. */
-const described = new WeakMap<Graph, PageStack["edges"]>();
+type DescribedEdges = WeakMap<Graph, PageStack["edges"]>;
 
-function edgesOf(graph: Graph | undefined): PageStack["edges"] {
+function edgesOf(graph: Graph | undefined, described: DescribedEdges): PageStack["edges"] {
   if (graph === undefined) return [];
   const known = described.get(graph);
   if (known !== undefined) return known;

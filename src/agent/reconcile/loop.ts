@@ -1,291 +1,139 @@
-import { ClusterError } from "../../core/base/errors.ts";
-import { stackObjectName } from "../../core/base/stack-object-name.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { explainWatching } from "../../core/messages/stack-state.ts";
-import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
-import { forgetParent, forgetRevision, holdsStack } from "../leader/elector.ts";
-import { pollOutside } from "../planning/external-targets.ts";
-import { pause } from "../runtime/timers.ts";
-import { refreshTip } from "../source/tracker.ts";
-import { type PassOutcome, runPass } from "./pass.ts";
-import type { Stack } from "./reconciler.ts";
-import { recordEnd } from "./recorder.ts";
+import { orWarning } from "../runtime/errors.ts";
+import { pause, Timer } from "../runtime/timers.ts";
+import { PassRateLimit } from "./rate-limit.ts";
+import type { PassOutcome, Reconciler } from "./reconciler.ts";
 
-/** Passes that looked again at once without having written, before the next one waits. */
-const FUTILE_PASSES_MAX = 5;
+/** How often a running pass is checked for a change that makes "in sync" untrue. */
+const CHECK_MS = 1_000;
 
-/** Between two passes at least, in milliseconds: a burst of events makes one look. */
-const PACE_MS = 20;
-
-/** Somebody who writes against us faster than we answer at full speed (`createRevertPace`) is answered once a second. */
-const CALM_PACE_MS = 1_000;
-
-/** The longest wait after passes that keep losing races. */
-const FUTILE_WAIT_MS_MAX = 10_000;
-
-/** A Lease is renewed so often, in milliseconds; a third of its 15 s. */
-export const RENEW_MS = 5_000;
-
-interface RunOptions {
+export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
-  /** Without one the stack is nobody else's: tests, and the first sync of a new cluster. */
+  /** Without a Lease, this process is the only writer. */
   readonly lease: LeasePort | undefined;
-  /** The caller has more to write after the run, and releases the Lease itself. */
+  /** The caller has more to write, and releases the Lease itself. */
   readonly keepsLease?: boolean;
-  readonly onStatus: (status: StackStatus, outcome: PassOutcome) => void;
-  /** Told who else holds the stack, before the first pass that only watches; `undefined`: it is ours now. */
-  readonly onHolder?: (holder: string | undefined) => void;
-  /** Asked after each pass: the loop ends when it says so. */
+  /** Called after each pass, and without an outcome when the status changes during one. */
+  readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
+  /** Checked after each pass. */
   readonly isDone?: (outcome: PassOutcome) => boolean;
 }
 
-/**
- * Runs one stack until the signal: triggers say only "look again"; each look is a whole pass. The repository is asked
- * beside the passes, so a new commit stops a running one between its steps.
- */
-export async function runStack(stack: Stack, options: RunOptions): Promise<void> {
+/** Runs a stack until the signal. Git is fetched beside the passes, so a new commit stops a running pass between two steps. */
+export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
+  const { elector, queue, requests, setup, source } = stack;
+  const { lease } = options;
   const ended = new AbortController();
+  const { signal } = ended;
+  function wake(): void {
+    source.fetches.fire();
+    queue.requestPass();
+  }
   function end(): void {
     ended.abort();
-    stack.askSource.ring();
-    stack.wakeUp.ring();
+    wake();
   }
   options.signal.addEventListener("abort", end, { once: true });
   const stops = [
-    stack.setup.ports.source.watch(() => {
-      stack.askSource.ring();
-    }),
-    options.schedule.repeat(stack.setup.config.schedule, () => {
-      stack.askSource.ring();
-      stack.wakeUp.ring();
-    }),
+    setup.ports.source.watch(() => source.fetches.fire()),
+    options.schedule.repeat(setup.config.schedule, wake),
   ];
+  requests.enable();
   try {
-    // Whose stack it is has to be known before the first pass: until then nothing may be written.
-    const turn = options.lease === undefined ? undefined : openTurn(stack, options.lease, options);
-    await turn?.();
+    if (lease !== undefined) await renew(stack, lease);
+    // An older revision must not be applied before the repository has been asked.
+    source.fetches.fire();
+    const fetched = source.fetches.wait().then(async () => fetchTip(stack));
     await Promise.all([
-      followTip(stack, ended.signal),
-      pollOutside(stack, ended.signal),
-      turn === undefined ? undefined : keepLease(stack, turn, ended.signal),
-      runPasses(stack, options, ended.signal).finally(end),
+      fetched.then(async () => fetchLoop(stack, signal)),
+      fetched.then(async () => passLoop(stack, options, signal)).finally(end),
+      stack.planning.external.poll(signal, () => queue.requestPass()),
+      lease && elector.repeat(async () => renew(stack, lease), signal),
     ]);
   } finally {
-    // Also after a defect of one of them: the others are to write nothing more.
     end();
     options.signal.removeEventListener("abort", end);
     for (const stop of stops) stop();
-    if (holdsStack(stack)) await leaveStack(stack, options);
+    await requests.disable();
+    if (elector.isLeader) await flushStatus(stack);
+    if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
   }
 }
 
-/** The last word of a run. A cluster that does not take it is no reason to end badly: the Lease expires by itself. */
-async function leaveStack(stack: Stack, { lease, keepsLease }: RunOptions): Promise<void> {
-  await orWarning(stack, async () => {
-    await recordEnd(stack);
-    if (keepsLease !== true) await lease?.release(leaseName(stack));
-  });
-}
-
-/** One Lease for each stack. */
-export function leaseName(stack: Stack): string {
-  return stackObjectName(stack.setup.config.name);
-}
-
-async function followTip(stack: Stack, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- one question to the repository at a time
-    const hasMoved = await refreshTip(stack);
-    const isFirst = !stack.hasAskedSource;
-    stack.hasAskedSource = true;
-    const isNews = hasMoved || stack.refusals.has("source") || stack.desired === undefined;
-    if (isFirst || isNews) stack.wakeUp.ring();
-    // oxlint-disable-next-line no-await-in-loop -- see above
-    await stack.askSource.wait();
-  }
-}
-
-/** Renews the stack's Lease while `work` runs, then releases it. A Lease that was lost is not taken again. */
-export async function whileHolding<Result>(
-  stack: Stack,
+async function renew(
+  { elector, queue, setup, watchdog }: Reconciler,
   lease: LeasePort,
-  work: () => Promise<Result>,
-): Promise<Result> {
-  const ended = new AbortController();
-  async function renew(): Promise<void> {
-    if (stack.isHolder) await holdOnce(stack, lease);
-  }
-  const renewing = keepLease(stack, renew, ended.signal);
-  try {
-    return await work();
-  } finally {
-    ended.abort();
-    await renewing;
-    if (holdsStack(stack)) await orWarning(stack, async () => lease.release(leaseName(stack)));
+): Promise<void> {
+  const before = elector.otherHolder;
+  await watchdog.guard("lease", async () => elector.tryAcquire(lease));
+  const holder = elector.otherHolder;
+  if (holder === before) return;
+  queue.requestPass();
+  const stack = setup.config.name;
+  if (holder === undefined)
+    setup.ports.log.info("acquired the stack's Lease; this agent is now the leader", { stack });
+  else setup.ports.log.info(explainWatching(), { stack, holder });
+}
+
+async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {
+  await watchdog.guard("source", async () => source.fetch());
+  if (errors.has("source") || source.desired === undefined) queue.requestPass();
+}
+
+async function fetchLoop(stack: Reconciler, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await stack.source.fetches.wait();
+    if (!signal.aborted) await fetchTip(stack);
   }
 }
 
-async function keepLease(
-  stack: Stack,
-  turn: () => Promise<void>,
+async function passLoop(
+  stack: Reconciler,
+  options: RunOptions,
   signal: AbortSignal,
 ): Promise<void> {
+  const { queue, setup } = stack;
+  const { clock } = setup.ports;
+  const limit = new PassRateLimit();
+  const timer = new Timer(clock);
+  queue.requestPass();
   while (!signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- the pace of renewals
-    await pause(stack.setup.ports.clock, RENEW_MS, signal);
-    // oxlint-disable-next-line no-await-in-loop -- one renewal at a time
-    if (!signal.aborted) await turn();
-  }
-}
-
-/** Takes or renews the Lease at each call, and tells when another holder is seen. */
-function openTurn(
-  stack: Stack,
-  lease: LeasePort,
-  { onHolder }: Pick<RunOptions, "onHolder">,
-): () => Promise<void> {
-  let holder: string | undefined;
-  stack.isHolder = false;
-  return async () => {
-    const wasHolder = stack.isHolder;
-    const state = await holdOnce(stack, lease);
-    if (stack.isHolder && !wasHolder) takeOver(stack);
-    const seen = state?.kind === "taken" ? state.holder : undefined;
-    // What the cluster did not answer is no news of who holds it.
-    if (state === undefined || seen === holder) return;
-    holder = seen;
-    tellHolder(stack, holder);
-    onHolder?.(holder);
-  };
-}
-
-/** What this process knows may be older than what the one before applied. */
-function takeOver(stack: Stack): void {
-  forgetRevision(stack);
-  stack.askSource.ring();
-}
-
-function tellHolder(stack: Stack, holder: string | undefined): void {
-  const { config, ports } = stack.setup;
-  if (holder === undefined) {
-    ports.log.info("acquired the stack's Lease; this agent is now the leader", {
-      stack: config.name,
-    });
-    return;
-  }
-  ports.log.info(explainWatching(), { stack: config.name, holder });
-}
-
-/** A Lease that cannot be renewed is lost when it expires: from then on nothing is written. `undefined`: no answer. */
-async function holdOnce(stack: Stack, lease: LeasePort): Promise<LeaseState | undefined> {
-  const { clock } = stack.setup.ports;
-  const wasHolder = stack.isHolder;
-  const state = await orWarning(stack, async () => lease.hold(leaseName(stack)));
-  // A pass that ran while the renewal was overdue wrote nothing.
-  if (wasHolder && !holdsStack(stack)) stack.wakeUp.ring();
-  if (state === undefined) stack.isHolder = wasHolder && clock.now() < stack.holdsUntilMs;
-  else stack.isHolder = state.kind === "held";
-  if (state?.kind === "held") stack.holdsUntilMs = state.renewBeforeMs;
-  if (stack.isHolder === wasHolder) return state;
-  forgetParent(stack);
-  stack.wakeUp.ring();
-  return state;
-}
-
-async function orWarning<Result>(
-  stack: Stack,
-  request: () => Promise<Result>,
-): Promise<Result | undefined> {
-  const { log } = stack.setup.ports;
-  try {
-    return await request();
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    log.warn(error.message, { stack: stack.setup.config.name, code: error.code });
-    return undefined;
-  }
-}
-
-async function runPasses(stack: Stack, options: RunOptions, signal: AbortSignal): Promise<void> {
-  let futile = 0;
-  const reverts = createRevertPace();
-  let stopTimer = stopNothing;
-  while (!signal.aborted) {
-    // oxlint-disable-next-line no-await-in-loop -- a pass begins when the one before has ended and something rang
-    await stack.wakeUp.wait();
-    stopTimer();
+    await queue.wait();
+    timer.stop();
     if (signal.aborted) break;
-    // An older revision must not be applied while the tip is being asked for; the answer rings.
-    if (!stack.hasAskedSource) continue;
-    // oxlint-disable-next-line no-await-in-loop -- see above
-    const outcome = await runPass(stack, { isPreview: false });
+    const outcome = await watchPass(stack, options);
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
-    futile = outcome.looksAgain && !outcome.hasWritten ? futile + 1 : 0;
-    stopTimer = armTimer(stack, outcome, futile);
-    reverts.note(outcome, stack.setup.ports.clock.now());
-    // Also what an opponent's own writes ring for is not answered faster than that.
-    const isCalm = reverts.isSpent() || futile > FUTILE_PASSES_MAX;
-    const paceMs = isCalm ? CALM_PACE_MS : PACE_MS;
-    // oxlint-disable-next-line no-await-in-loop -- see above
-    await pause(stack.setup.ports.clock, paceMs, signal);
+    limit.note(outcome, clock.now());
+    const atMs = outcome.requeues ? clock.now() + limit.requeueDelayMs : outcome.requeueAtMs;
+    if (atMs !== undefined) timer.set(atMs - clock.now(), () => queue.requestPass());
+    await pause(clock, limit.pauseMs, signal);
   }
-  stopTimer();
+  timer.stop();
 }
 
-/** Rings at the time when time alone may change something; at once after a write. */
-function armTimer(stack: Stack, outcome: PassOutcome, futile: number): () => void {
-  const { clock } = stack.setup.ports;
-  function ring(): void {
-    stack.wakeUp.ring();
+/** Runs a pass, and keeps the published status true while it lasts. */
+async function watchPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
+  const timer = new Timer(stack.setup.ports.clock);
+  let flushed: Promise<void> | undefined;
+  function check(): void {
+    if (!stack.withdrawInSync()) return timer.set(CHECK_MS, check);
+    onStatus(stack.status);
+    flushed = flushStatus(stack);
   }
-  if (outcome.looksAgain) {
-    const over = Math.max(0, futile - FUTILE_PASSES_MAX);
-    return clock.after(Math.min(over * 1_000, FUTILE_WAIT_MS_MAX), ring);
+  timer.set(CHECK_MS, check);
+  try {
+    return await stack.pass();
+  } finally {
+    timer.stop();
+    await flushed;
   }
-  if (outcome.lookAgainAtMs === undefined) return stopNothing;
-  return clock.after(Math.max(0, outcome.lookAgainAtMs - clock.now()), ring);
 }
 
-function stopNothing(): void {
-  // No timer is armed.
-}
-
-/** So many passes a minute may take back again what was taken back before at full speed. */
-const FAST_PASSES_MAX = 60;
-const WINDOW_MS = 60_000;
-
-/**
- * Tells somebody who writes against us from many edits: however many objects are edited, each is taken back at full speed; who edits
- * the same ones again and again is answered more slowly.
- */
-interface RevertPace {
-  /** After each pass, with the time now in epoch milliseconds. */
-  note(outcome: Pick<PassOutcome, "steps" | "hasOnlyReverted">, nowMs: number): void;
-  isSpent(): boolean;
-}
-
-function createRevertPace(): RevertPace {
-  /** When each object was last taken back, the oldest first: no more than the stack has objects. */
-  const revertedAtMs = new Map<string, number>();
-  let againAtMs: readonly number[] = [];
-  return {
-    note({ steps, hasOnlyReverted }, nowMs) {
-      for (const [id, atMs] of revertedAtMs) {
-        if (nowMs - atMs < WINDOW_MS) break;
-        revertedAtMs.delete(id);
-      }
-      const taken = steps.filter(({ kind, why }) => kind === "written" && why === "revert");
-      const isAgain = hasOnlyReverted && taken.every(({ id }) => revertedAtMs.has(id));
-      for (const { id } of taken) {
-        revertedAtMs.delete(id);
-        revertedAtMs.set(id, nowMs);
-      }
-      const all = isAgain ? [...againAtMs, nowMs] : againAtMs;
-      againAtMs = all.filter((atMs) => nowMs - atMs < WINDOW_MS);
-    },
-    isSpent: () => againAtMs.length > FAST_PASSES_MAX,
-  };
+async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
+  await orWarning(setup.ports.log, setup.config.name, async () => recorder.flush());
 }

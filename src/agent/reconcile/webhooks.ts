@@ -1,64 +1,45 @@
 import { repositoryKey } from "../../core/config/values/git.ts";
-import { askForge } from "../publish/pull-requests.ts";
-import { openPacedBell } from "../runtime/trigger.ts";
-import type { Stack } from "./reconciler.ts";
+import { Timer, throttle } from "../runtime/timers.ts";
+import type { Reconciler } from "./reconciler.ts";
 
-/** Between two questions to a repository for which hooks ring, in milliseconds. */
-const SOURCE_PACE_MS = 250;
+/** The shortest time between two fetches that webhooks cause. */
+const SOURCE_INTERVAL_MS = 250;
 
-/** Forges count what they are asked. */
-const FORGE_PACE_MS = 10_000;
+/** Longer, because forges limit API requests. */
+const FORGE_INTERVAL_MS = 10_000;
 
-/** Who looks when a forge says that something happened. */
-export interface HookDesk {
-  /** From now on hooks ring for the stack. @returns the function that ends it. */
-  enter(stack: Stack): () => void;
-  /**
-   * Has the stacks of these repositories ask at once whether something is new; all stacks, when no URL is among them.
-   *
-   * @returns how many.
-   */
-  ring(repositories: readonly string[]): number;
-}
+/** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */
+export class WebhookRouter {
+  readonly #routes = new Set<{
+    readonly repository: string | undefined;
+    readonly triggers: readonly (() => void)[];
+  }>();
 
-/**
- * A hook carries nothing that is trusted, it only says "look": whatever it says, the repository and the forge are asked. So one
- * that is sent again does no harm, and it makes no load either: however many ring, one question at a time is asked, and a stack
- * asks its repository at most four times a second and its forge once in ten.
- */
-export function openHookDesk(): HookDesk {
-  const bells = new Map<Stack, () => void>();
-  return {
-    enter(stack) {
-      const { clock } = stack.setup.ports;
-      const source = openPacedBell(clock, {
-        everyMs: SOURCE_PACE_MS,
-        ring: () => stack.askSource.ring(),
-      });
-      const forge = openPacedBell(clock, {
-        everyMs: FORGE_PACE_MS,
-        ring: () => askForge(stack),
-      });
-      bells.set(stack, () => {
-        source.ring();
-        forge.ring();
-      });
-      return () => {
-        bells.delete(stack);
-        source.stop();
-        forge.stop();
-      };
-    },
-    ring(repositories) {
-      const keys = new Set(repositories.map(repositoryKey).filter((key) => key !== undefined));
-      const called = [...bells].filter(([stack]) => keys.size === 0 || isNamed(stack, keys));
-      for (const [, ring] of called) ring();
-      return called.length;
-    },
-  };
-}
+  /** @returns a function that removes the stack. */
+  add({ pullRequests, setup, source }: Reconciler): () => void {
+    const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
+    const route = {
+      repository: repositoryKey(setup.config.source.url),
+      triggers: [
+        throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetches.fire()),
+        throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
+      ],
+    };
+    this.#routes.add(route);
+    return () => {
+      this.#routes.delete(route);
+      for (const timer of timers) timer.stop();
+    };
+  }
 
-function isNamed({ setup }: Stack, keys: ReadonlySet<string>): boolean {
-  const key = repositoryKey(setup.config.source.url);
-  return key !== undefined && keys.has(key);
+  /** Triggers the stacks of these repositories, or all stacks if none of them is a URL. @returns how many. */
+  trigger(repositories: readonly string[]): number {
+    const keys = new Set(repositories.map(repositoryKey));
+    keys.delete(undefined);
+    const routes = [...this.#routes].filter(
+      ({ repository }) => keys.size === 0 || keys.has(repository),
+    );
+    for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
+    return routes.length;
+  }
 }

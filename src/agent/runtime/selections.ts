@@ -1,41 +1,25 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { idOf } from "../../core/object/live-object.ts";
-import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
-import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
-import type { Selection } from "../../ports/cluster-port.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
+import { resourceVersionOf } from "../../core/object/live-object.ts";
+import { groupOf, kindKey, type ObjectKey, type ObjectRef } from "../../core/object/object-id.ts";
+import type { FollowingState, Selection } from "../../ports/cluster-port.ts";
 
-/** Objects followed by name at most: targets outside the stack, and objects in Git that are not members. */
-const NAMED_MAX = 500;
+export type KindAtVersion = Pick<Selection, "apiVersion" | "kind">;
 
-/** What a stack has to follow to decide without asking. */
-interface Followed {
-  /** Kinds that may hold members, each at the version at which it is written. */
-  readonly kinds: readonly Pick<Selection, "apiVersion" | "kind">[];
-  /** ApplySets whose objects are members. */
-  readonly sets: readonly string[];
-  /** Followed one by one. */
-  readonly named: readonly ObjectRef[];
-  /** Objects whose pods matter: manifests and live targets. */
-  readonly bodies: readonly JsonObject[];
+/** The label selector for the members of any of these ApplySets. */
+export function memberLabel(...sets: readonly string[]): string {
+  return sets.length === 1
+    ? `${CONTROL_KEYS.partOf}=${sets[0]}`
+    : `${CONTROL_KEYS.partOf} in (${sets.join(",")})`;
 }
 
-/** The selections, each once. */
-export function chooseSelections(followed: Followed): readonly Selection[] {
-  const members = followed.kinds.flatMap((each) =>
-    followed.sets.map((set) => memberSelection(each, set)),
-  );
-  const named = followed.named.slice(0, NAMED_MAX).map(namedSelection);
-  return [...members, ...named, ...podSelections(followed)];
+export function memberSelection({ apiVersion, kind }: KindAtVersion, set: string): Selection {
+  return { apiVersion, kind, namespace: "", labelSelector: memberLabel(set), name: "" };
 }
 
-export function memberSelection(
-  kind: Pick<Selection, "apiVersion" | "kind">,
-  applySetId: string,
-): Selection {
-  const labelSelector = memberLabel(applySetId);
-  return { apiVersion: kind.apiVersion, kind: kind.kind, namespace: "", labelSelector, name: "" };
+export function isMemberSelection({ labelSelector }: Selection): boolean {
+  return labelSelector.startsWith(`${CONTROL_KEYS.partOf}=`);
 }
 
 export function namedSelection({ id, apiVersion }: ObjectRef): Selection {
@@ -53,50 +37,38 @@ export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): Sel
   return { apiVersion, kind, namespace, labelSelector: "", name: "" };
 }
 
-function podSelections(followed: Followed): readonly Selection[] {
-  const pods = new Set<string>();
-  const replicaSets = new Set<string>();
-  for (const body of followed.bodies) {
-    const selection = podSelectionOf(body);
-    if (selection === undefined) continue;
-    const { namespace } = idOf(body);
-    pods.add(namespace);
-    if (selection.hasReplicaSets) replicaSets.add(namespace);
-  }
-  return [
-    ...[...pods].map((namespace) => podSelection("Pod", namespace)),
-    ...[...replicaSets].map((namespace) => podSelection("ReplicaSet", namespace)),
-  ];
+export function selectionKey(selection: Selection): string {
+  const { apiVersion, kind, namespace, labelSelector, name } = selection;
+  return [apiVersion, kind, namespace, labelSelector, name].join("\n");
 }
 
-/** Refs by key, each object once. */
-export function uniqueRefs(refs: readonly ObjectRef[]): readonly ObjectRef[] {
-  return [...new Map<ObjectKey, ObjectRef>(refs.map((ref) => [objectKey(ref.id), ref])).values()];
+/** For example `Deployment.apps`. */
+export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
+  return kindKey({ group: groupOf(apiVersion), kind });
+}
+
+/** The kind key and namespace of an object key. */
+export function scopeOfKey(key: ObjectKey): { readonly kind: string; readonly namespace: string } {
+  const [kind = "", namespace = "", name] = key.split("/");
+  return { kind, namespace: name === undefined ? "" : namespace };
+}
+
+/** Whether a watch has reached this version of the object. If it has and does not show the object, the object is gone. */
+export function hasCaughtUp(state: FollowingState, object: JsonObject): boolean {
+  return (
+    state.kind === "synced" &&
+    compareVersions(state.resourceVersion, resourceVersionOf(object)) >= 0
+  );
+}
+
+export function isNewer(object: JsonObject, other: JsonObject): boolean {
+  return compareVersions(resourceVersionOf(object), resourceVersionOf(other)) > 0;
 }
 
 /**
- * The ApplySets whose objects are members of the stack: its own and, until all of the stack carries its present name, those of
- * its earlier ones. What Git dropped before the stack was renamed carries nothing else.
+ * Resource versions of one API server compare as decimal numbers of any length.
+ * @see https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/5504-comparable-resource-version
  */
-export function memberSets({ hasForgotten, setup }: Stack): readonly string[] {
-  const { applySetId, earlierSets } = setup.rules;
-  return hasForgotten ? [applySetId] : [applySetId, ...earlierSets];
-}
-
-/** Selects the members of one of them. */
-export function memberLabel(set: string): string {
-  return `${CONTROL_KEYS.partOf}=${set}`;
-}
-
-/** Whether a label selector is one of members. */
-export function isMemberSelector(labelSelector: string): boolean {
-  return labelSelector.startsWith(`${CONTROL_KEYS.partOf}=`);
-}
-
-/** Selects the members of all of them. */
-export function memberLabels(stack: Stack): string {
-  const [set = "", ...earlier] = memberSets(stack);
-  return earlier.length === 0
-    ? memberLabel(set)
-    : `${CONTROL_KEYS.partOf} in (${[set, ...earlier].join(",")})`;
+function compareVersions(a: string, b: string): number {
+  return a.length - b.length || compareText(a, b);
 }

@@ -1,3 +1,4 @@
+import type { Digest } from "../../core/base/digest.ts";
 import type {
   AgentConfig,
   StackConfig,
@@ -6,20 +7,66 @@ import type {
 import { compileAllowRule, compilePattern } from "../../core/config/compile-allow-rule.ts";
 import { applySetId } from "../../core/inventory/apply-set.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
+import type { ObjectId } from "../../core/object/object-id.ts";
+import type { OfferRules } from "../../core/offer/tracking.ts";
+import type { Sibling, StackRules } from "../../core/plan/model/look.ts";
 import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
+import type { ExternalPort } from "../../ports/external-port.ts";
+import type { LedgerPort } from "../../ports/ledger-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { MetricsPort } from "../../ports/metrics-port.ts";
+import type { OfferPorts } from "../../ports/offer-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { SiblingSetup, Stack, StackPorts, StackSetup } from "../reconcile/reconciler.ts";
+
+export interface StackPorts {
+  readonly cluster: ClusterPort;
+  readonly source: SourcePort;
+  readonly ledger: LedgerPort;
+  readonly external: ExternalPort;
+  readonly clock: ClockPort;
+  readonly log: LogPort;
+  readonly metrics: MetricsPort;
+  readonly digest: Digest;
+  readonly contentKeys: ContentKeysPort;
+  /** Left out when the stack has no pull request. */
+  readonly offers?: OfferPorts | undefined;
+}
+
+/** Another stack of the configuration. */
+export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "earlierSets"> {
+  readonly config: StackConfig;
+  readonly parent: ObjectId;
+}
+
+/** What does not change while a stack runs. */
+export interface StackSetup extends Omit<SetupOutside, "sha256"> {
+  readonly config: StackConfig;
+  readonly rules: StackRules;
+  readonly clusterName: string;
+  readonly agentNamespace: string;
+  readonly concurrency: number;
+  /** The state ConfigMap. */
+  readonly parent: ObjectId;
+  /** The state ConfigMaps of the stack's earlier names. */
+  readonly earlierParents: readonly ObjectId[];
+  /** The ApplySet id for any stack name. */
+  readonly setOf: (stack: string) => string;
+  readonly siblings: readonly SiblingSetup[];
+  readonly offerRules: OfferRules;
+  readonly renderers: readonly Renderer[];
+}
 
 interface SetupOutside {
   readonly ports: StackPorts;
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
-  /** The stacks that are open, by name: each that is opened enters itself. */
-  readonly family: Map<string, Stack>;
   /** The repository of another stack of the config. @throws {SourceError} */
   readonly openSibling: (sibling: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
@@ -70,10 +117,9 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    siblings: config.stacks
-      .filter(({ name }) => name !== stack.name)
-      .map((sibling) => makeSibling(config, sibling, outside)),
-    family: outside.family,
+    siblings: describeStacks(config, outside.sha256).filter(({ name }) => name !== stack.name),
+    openSibling: outside.openSibling,
+    openRenderers: outside.openRenderers,
     offerRules: {
       people: stack.reports.people.map(compilePattern),
       offerMs: stack.reports.offerMs,
@@ -90,22 +136,26 @@ export function makeSetup(
   };
 }
 
-function makeSibling(
+/** A memo of a pure function: each of hundreds of stacks needs the ids of all the others. */
+const described = new WeakMap<AgentConfig, readonly SiblingSetup[]>();
+
+function describeStacks(
   config: AgentConfig,
-  sibling: StackConfig,
-  { sha256, openSibling, openRenderers }: SetupOutside,
-): SiblingSetup {
+  sha256: SetupOutside["sha256"],
+): readonly SiblingSetup[] {
   const { namespace } = config.agent;
-  const parent = parentId(sibling.name, namespace);
-  return {
-    name: sibling.name,
-    applySetId: applySetId(parent, sha256),
-    earlierSets: new Set(
-      sibling.renamedFrom.map((name) => applySetId(parentId(name, namespace), sha256)),
-    ),
-    config: sibling,
-    parent,
-    openSource: () => openSibling(sibling),
-    renderers: openRenderers(sibling),
-  };
+  function setOf(name: string): string {
+    return applySetId(parentId(name, namespace), sha256);
+  }
+  const stacks =
+    described.get(config) ??
+    config.stacks.map((stack) => ({
+      name: stack.name,
+      applySetId: setOf(stack.name),
+      earlierSets: new Set(stack.renamedFrom.map(setOf)),
+      config: stack,
+      parent: parentId(stack.name, namespace),
+    }));
+  described.set(config, stacks);
+  return stacks;
 }

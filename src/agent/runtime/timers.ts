@@ -1,15 +1,56 @@
 import type { ClockPort } from "../../ports/clock-port.ts";
 
-/** Waits so long, or until the signal. */
-export async function pause(clock: ClockPort, delayMs: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
+/** Waits for the delay or the signal, whichever comes first. */
+export async function pause(
+  clock: ClockPort,
+  delayMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (signal?.aborted === true) return;
   await new Promise<void>((resolve) => {
     function end(): void {
       stop();
-      signal.removeEventListener("abort", end);
+      signal?.removeEventListener("abort", end);
       resolve();
     }
     const stop = clock.after(delayMs, end);
-    signal.addEventListener("abort", end, { once: true });
+    signal?.addEventListener("abort", end, { once: true });
   });
+}
+
+/** One pending callback. Setting it again replaces the earlier one. */
+export class Timer {
+  readonly #clock: ClockPort;
+  #cancel: (() => void) | undefined;
+
+  constructor(clock: ClockPort) {
+    this.#clock = clock;
+  }
+
+  set(delayMs: number, callback: () => void): void {
+    this.stop();
+    this.#cancel = this.#clock.after(Math.max(0, delayMs), callback);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+}
+
+/** Runs the callback at once, then at most once per interval. Calls within an interval are merged into one at its end. */
+export function throttle(timer: Timer, intervalMs: number, callback: () => void): () => void {
+  let state: "idle" | "waiting" | "due" = "idle";
+  function run(): void {
+    state = "waiting";
+    timer.set(intervalMs, () => {
+      if (state === "due") run();
+      else state = "idle";
+    });
+    callback();
+  }
+  return () => {
+    if (state === "idle") run();
+    else state = "due";
+  };
 }

@@ -1,88 +1,86 @@
 import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
-import type { Desired } from "../../core/plan/model/look.ts";
+import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { SiblingSetup, Stack } from "../reconcile/reconciler.ts";
-import { openSourceCache, type SourceCache } from "../render/source-cache.ts";
-import { checkOut, type GroupKind } from "../source/checkout.ts";
-import { describeCheckOut } from "../source/tracker.ts";
+import { openSourceCache } from "../render/source-cache.ts";
+import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
+import { type CheckedOut, checkOut } from "../source/checkout.ts";
+import { describeCheckOut } from "../source/checkout-options.ts";
 import { VariableSources } from "../source/variable-sources.ts";
 
-/** Another stack of the config that is not open in this process: its repository alone. */
-export interface ClosedSibling {
-  readonly source: SourcePort;
-  readonly cache: SourceCache;
-  /** The last tip that was read, when it had no problems. */
-  desired: Desired | undefined;
-  unknownKinds: readonly GroupKind[];
-  /** What was told of it last. */
-  told: string;
-}
+/** The repository of a stack that is in the configuration but does not run in this process. */
+export class ClosedSibling {
+  readonly #setup: StackSetup;
+  readonly #sibling: SiblingSetup;
+  readonly #renderers: readonly Renderer[];
+  readonly #cache = openSourceCache();
+  #source: SourcePort | undefined;
+  #checkout: CheckedOut | undefined;
+  #lastWarning = "";
 
-/** Asks the repository of a stack that is not open for its tip. A refusal leaves nothing known. */
-export async function readClosedSibling(stack: Stack, sibling: SiblingSetup): Promise<void> {
-  try {
-    const closed = openOnce(stack, sibling);
-    const before = closed.desired;
-    closed.desired = undefined;
-    const tip = await closed.source.findTip();
-    if (
-      before?.revision === tip &&
-      closed.unknownKinds.length === 0 &&
-      sibling.config.substitute === undefined
-    ) {
-      closed.desired = before;
-      return;
+  constructor(setup: StackSetup, sibling: SiblingSetup) {
+    this.#setup = setup;
+    this.#sibling = sibling;
+    this.#renderers = setup.openRenderers(sibling.config);
+  }
+
+  /** The tip, if the last refresh could read it and found it valid. */
+  get checkout(): CheckedOut | undefined {
+    return this.#checkout;
+  }
+
+  invalidate(): void {
+    this.#checkout = undefined;
+  }
+
+  async refresh(): Promise<void> {
+    const before = this.#checkout;
+    const { config } = this.#sibling;
+    this.invalidate();
+    try {
+      this.#source ??= this.#setup.openSibling(config);
+      const tip = await this.#source.findTip();
+      const isSame =
+        before?.desired.revision === tip &&
+        before.unknownKinds.length === 0 &&
+        config.substitute === undefined;
+      this.#checkout = isSame ? before : await this.#read(this.#source, tip);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#warn(error.code, error.message);
     }
-    const { cluster, clock } = stack.setup.ports;
-    const variables = await new VariableSources(sibling.config, cluster).read();
-    const parsed = await checkOut(tip, {
-      ...describeCheckOut(sibling, { ...closed, cluster, clock }),
-      variables,
-    });
-    if (!parsed.ok) {
-      tell(stack, sibling, { code: "problem", message: describeProblems(tip, parsed.problems) });
-      return;
+  }
+
+  async close(): Promise<void> {
+    await this.#source?.close();
+  }
+
+  async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
+    const { cluster, clock } = this.#setup.ports;
+    const variables = await new VariableSources(this.#sibling.config, cluster).read();
+    const options = describeCheckOut(
+      { ...this.#sibling, renderers: this.#renderers },
+      { source, cache: this.#cache, cluster, clock },
+    );
+    const result = await checkOut(tip, { ...options, variables });
+    if (!result.ok) {
+      this.#warn("problem", describeProblems(tip, result.problems));
+      return undefined;
     }
-    closed.desired = parsed.value.desired;
-    closed.unknownKinds = parsed.value.unknownKinds;
-    closed.told = "";
-  } catch (error) {
-    if (!(error instanceof SourceError)) throw error;
-    tell(stack, sibling, error);
+    this.#lastWarning = "";
+    return result.value;
+  }
+
+  #warn(code: string, message: string): void {
+    if (message !== this.#lastWarning)
+      this.#setup.ports.log.warn(message, { stack: this.#sibling.name, code });
+    this.#lastWarning = message;
   }
 }
 
-/** What was read of it is not known to hold any more. */
-export function forgetClosedSiblings({ closedSiblings }: Stack): void {
-  for (const closed of closedSiblings.values()) closed.desired = undefined;
-}
-
-function openOnce({ closedSiblings }: Stack, { name, openSource }: SiblingSetup): ClosedSibling {
-  const known = closedSiblings.get(name);
-  if (known !== undefined) return known;
-  const cache = openSourceCache();
-  const opened = { source: openSource(), cache, desired: undefined, unknownKinds: [], told: "" };
-  closedSiblings.set(name, opened);
-  return opened;
-}
-
-/** The first one: whoever holds that stack tells them all. */
+/** Only the first error: the stack's own leader reports them all. */
 function describeProblems(tip: string, [first, ...more]: readonly Problem[]): string {
   const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more error")}`;
   return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${rest}`;
-}
-
-interface Told {
-  readonly code: string;
-  readonly message: string;
-}
-
-/** Why nobody knows what that stack has; the same once. */
-function tell({ closedSiblings, setup }: Stack, { name }: SiblingSetup, told: Told): void {
-  const closed = closedSiblings.get(name);
-  if (closed?.told === told.message) return;
-  if (closed !== undefined) closed.told = told.message;
-  setup.ports.log.warn(told.message, { stack: name, code: told.code });
 }

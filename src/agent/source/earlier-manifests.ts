@@ -3,10 +3,17 @@ import { shortCommit } from "../../core/base/text.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { explainLostCommit } from "../../core/messages/errors.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { checkOut } from "./checkout.ts";
-import type { InputOptions } from "./inputs.ts";
-import { checkOutOptions } from "./tracker.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { CheckOut } from "./checkout.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
+
+export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable";
+
+interface Reader {
+  readonly setup: StackSetup;
+  readonly inputs: StackInputs;
+  readonly checkOut: (inputs: InputOptions) => Promise<CheckOut>;
+}
 
 /**
  * The manifests that were applied at a commit, which is `lost` if Git no longer has it and `unreachable` while Git does not answer.
@@ -16,14 +23,14 @@ import { checkOutOptions } from "./tracker.ts";
  * @param wanted By object; `undefined` accepts any digest.
  */
 export async function readEarlier(
-  stack: Stack,
   commit: string,
   wanted: ReadonlyMap<ObjectKey, string | undefined>,
-): Promise<ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable"> {
+  { setup, ...reader }: Reader,
+): Promise<EarlierManifests> {
   if (!/^[0-9a-f]{40}$/.test(commit)) return "lost";
   const found = new Map<ObjectKey, Manifest>();
   async function search(inputs: InputOptions): Promise<void> {
-    const parsed = await checkOut(commit, checkOutOptions(stack, inputs));
+    const parsed = await reader.checkOut(inputs);
     for (const manifest of parsed.ok ? parsed.value.desired.manifests : []) {
       const key = objectKey(manifest.id);
       if (
@@ -37,14 +44,14 @@ export async function readEarlier(
   }
   let isInGit = false;
   try {
-    await stack.setup.ports.source.readTree(commit);
+    await setup.ports.source.readTree(commit);
     isInGit = true;
-    await search(stack.inputs.current);
+    await search(reader.inputs.current);
     const hasHistory =
-      stack.setup.config.substitute !== undefined ||
+      setup.config.substitute !== undefined ||
       [...wanted.values()].some((digest) => digest !== undefined);
     if (!hasHistory || found.size === wanted.size) return found;
-    for (const inputs of await stack.inputs.earlier()) {
+    for (const inputs of await reader.inputs.earlier()) {
       await search(inputs);
       if (found.size === wanted.size) break;
     }
@@ -60,8 +67,8 @@ export async function readEarlier(
       error.code === "unverified-commit"
         ? `ignoring the revision annotation of live objects: ${error.message}`
         : cause;
-    stack.setup.ports.log.warn(message, {
-      stack: stack.setup.config.name,
+    setup.ports.log.warn(message, {
+      stack: setup.config.name,
       code: error.code,
     });
     return answer;

@@ -1,224 +1,282 @@
-import { ClusterError, SourceError } from "../../core/base/errors.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import type { Problem } from "../../core/base/problem.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
-import type { ScopeOf } from "../../core/manifest/manifest.ts";
-import { kindKey, objectKey } from "../../core/object/object-id.ts";
-import { compileTemplates } from "../../core/restart/rules.ts";
-import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import { followsBranch } from "../../core/source/ref.ts";
-import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { Stack, StackPorts, StackSetup } from "../reconcile/reconciler.ts";
-import { readStackParent } from "../state/store.ts";
-import { type CheckOutOptions, checkOut, type GroupKind, kindsOf } from "./checkout.ts";
-import type { InputOptions } from "./inputs.ts";
+import { openSourceCache } from "../render/source-cache.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { Trigger } from "../runtime/trigger.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { StateStore } from "../state/store.ts";
+import type { CheckedOut, CheckOut, checkOut } from "./checkout.ts";
+import { describeCheckOut } from "./checkout-options.ts";
+import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
+import { type InputOptions, StackInputs } from "./inputs.ts";
 
-/**
- * Asks the repository for the branch's tip. A refusal is remembered for the status; what is in force stays in force.
- *
- * @returns whether the tip moved.
- */
-export async function refreshTip(stack: Stack): Promise<boolean> {
-  const { source, log } = stack.setup.ports;
-  try {
-    const tip = await source.findTip();
-    if (tip !== stack.unreadableTip) clearRefusal(stack);
-    if (tip === stack.tip) return false;
-    log.info("the source points to a new commit", { stack: stack.setup.config.name, commit: tip });
-    stack.tip = tip;
+interface Parts {
+  readonly state: Pick<StateStore, "read">;
+  readonly errors: StackErrors;
+  readonly queue: WorkQueue;
+  readonly checkOut: typeof checkOut;
+}
+
+export interface ActiveRevision extends CheckedOut {
+  /** The commit message confirms deletes above the prune limit. */
+  readonly confirmsPrune: boolean;
+}
+
+interface RejectedTip {
+  readonly commit: string;
+  readonly problems: readonly Problem[];
+  /** Set if the errors may go away without a new commit. */
+  readonly retryAtMs: number | undefined;
+}
+
+/** Tracks the tip of a stack's source and the active revision, which is the last one without errors. */
+export class SourceTracker {
+  readonly inputs: StackInputs;
+  /** Fired when the repository may have a new commit. */
+  readonly fetches = new Trigger();
+  readonly #setup: StackSetup;
+  readonly #parts: Parts;
+  readonly #cache = openSourceCache();
+  #tip = "";
+  #active: ActiveRevision | undefined;
+  #rejected: RejectedTip | undefined;
+  /** The tip whose checkout caused the current source error, such as a registry outage. */
+  #unreadableTip: string | undefined;
+  /** The last revision that was compared with the one that the cluster records. */
+  #compared = "";
+  #isRecordedUnreadable = false;
+  #activating = Promise.resolve();
+  /** Counts resets, so that a result from before one is dropped. */
+  #epoch = 0;
+
+  constructor(setup: StackSetup, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
+    this.inputs = new StackInputs(setup, () => parts.queue.requestPass());
+  }
+
+  /** Empty until the repository has answered. */
+  get tip(): string {
+    return this.#tip;
+  }
+
+  get active(): ActiveRevision | undefined {
+    return this.#active;
+  }
+
+  get desired(): Desired | undefined {
+    return this.#active?.desired;
+  }
+
+  get problems(): readonly Problem[] {
+    return this.#rejected?.problems ?? [];
+  }
+
+  get isTipRejected(): boolean {
+    return (this.#rejected?.commit ?? "") === this.#tip;
+  }
+
+  get retryAtMs(): number | undefined {
+    return this.#rejected?.retryAtMs;
+  }
+
+  /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
+  isCurrent(revision: string): boolean {
+    if (this.desired?.revision !== revision) return false;
+    return (
+      ["", revision, this.#rejected?.commit].includes(this.#tip) || this.#parts.errors.has("source")
+    );
+  }
+
+  /** For a new leader, whose commit may be older than what its predecessor applied. */
+  reset(): void {
+    this.#epoch += 1;
+    this.#tip = "";
+    this.#compared = "";
+    this.#active = undefined;
+    this.#rejected = undefined;
+    this.inputs.deactivate();
+    this.fetches.fire();
+  }
+
+  /** Asks the repository for its tip. An error leaves the active revision in place. @returns whether the tip moved. */
+  async fetch(): Promise<boolean> {
+    const epoch = this.#epoch;
+    try {
+      const tip = await this.#setup.ports.source.findTip();
+      return epoch === this.#epoch && this.observeTip(tip);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#parts.errors.set("source", error);
+      return false;
+    }
+  }
+
+  observeTip(commit: string): boolean {
+    if (commit !== this.#unreadableTip) this.#clearError();
+    if (commit === this.#tip) return false;
+    const { config, ports } = this.#setup;
+    ports.log.info("the source points to a new commit", { stack: config.name, commit });
+    this.#tip = commit;
+    this.#parts.queue.requestPass();
     return true;
-  } catch (error) {
-    if (!(error instanceof SourceError)) throw error;
-    noteRefusal(stack, error);
-    return false;
   }
-}
 
-/**
- * Puts the tip in force when it has no problems; the last good revision stays in force otherwise. After a start with a bad
- * tip or a silent remote the last good revision is the one that the parent names. One turn at a time: two that read different
- * tips would leave the commit of one with what the other found in it.
- */
-export async function takeRevision(stack: Stack): Promise<void> {
-  // What went wrong in the turn before is told where it was asked for.
-  const turn = stack.taking.catch(() => undefined).then(async () => takeTurn(stack));
-  stack.taking = turn;
-  await turn;
-}
+  /**
+   * Activates the tip if it is valid. Without an active revision, it falls back to the one that the cluster records. Calls are
+   * serialized, because other stacks make them too.
+   */
+  async activate(): Promise<void> {
+    this.#activating = this.#activating.catch(() => undefined).then(async () => this.#activate());
+    await this.#activating;
+  }
 
-async function takeTurn(stack: Stack): Promise<void> {
-  const { inputs } = stack;
-  if (await inputs.refresh(stack.tip)) stack.refusedTip = "";
-  if (stack.desired !== undefined && (await isAnyServed(stack))) {
-    await tryRevision(stack, stack.desired.revision, await inputs.lastGood());
-  }
-  if (stack.tip === stack.desired?.revision && inputs.areActive) {
-    // Also after a bad tip: the branch was set back, and what was wrong with it is nobody's news any more.
-    stack.problems = [];
-    stack.refusedTip = "";
-    return;
-  }
-  if (stack.tip !== "") await tryRevision(stack, stack.tip, inputs.current);
-  if (stack.desired !== undefined) return;
-  const { content } = await readStackParent(stack);
-  if (content.revision === "") return;
-  const lastGood = await inputs.lastGood();
-  if (content.revision !== stack.tip || lastGood !== inputs.current) {
-    await tryRevision(stack, content.revision, lastGood);
-  }
-}
+  /**
+   * Compares the active revision with the one that the cluster records, and warns if history was rewritten.
+   *
+   * @returns false while a new leader cannot read the recorded commit, which may be newer than its own.
+   */
+  async checkHistory(before: string): Promise<boolean> {
+    const { config, ports } = this.#setup;
+    const commit = this.desired?.revision ?? "";
+    if (commit === this.#compared) return true;
+    const epoch = this.#epoch;
 
-/** Checks a commit out. Its problems are kept only when it is the tip: those of an older one are nobody's news. */
-async function tryRevision(stack: Stack, commit: string, inputs: InputOptions): Promise<void> {
-  const isTip = commit === stack.tip && inputs === stack.inputs.current;
-  if (isTip && stack.refusedTip === commit && !isRetryDue(stack)) return;
-  try {
-    const parsed = await checkOut(commit, checkOutOptions(stack, inputs));
-    if (parsed.ok) {
-      const { message } = await stack.setup.ports.source.readCommit(commit);
-      const isConfirmed = confirmsPrune(message, stack.setup.config.name);
-      stack.confirmedRevision = isConfirmed ? commit : "";
-      stack.desired = parsed.value.desired;
-      stack.inputs.activate(stack.desired, inputs);
-      stack.lints = parsed.value.lints;
-      stack.leftOut = parsed.value.leftOut;
-      stack.unknownKinds = parsed.value.unknownKinds;
+    try {
+      // Tags and pinned commits need not descend from one another.
+      const isBranch = followsBranch(config.source);
+      const isNeeded = before !== "" && before !== commit && (isBranch || this.#compared === "");
+      const rewrite = isNeeded ? await findRewrite(ports.source, before, commit) : undefined;
+      if (rewrite !== undefined && isBranch) {
+        ports.log.warn(
+          `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${rewrite}`,
+          { stack: config.name, commit, before },
+        );
+      }
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      if (this.#compared === "" && error.retry === "after-wait") {
+        const message = `nothing is applied until commit ${shortCommit(before)}, which the cluster records, can be read: ${error.message}`;
+        this.#parts.errors.set("source", { code: error.code, message });
+        this.#isRecordedUnreadable = true;
+        return false;
+      }
     }
-    if (isTip) {
-      stack.problems = parsed.ok ? [] : parsed.problems;
-      stack.refusedTip = parsed.ok ? "" : commit;
-      stack.retryTipAtMs = parsed.ok ? undefined : parsed.retryAtMs;
+    if (epoch === this.#epoch) this.#compared = commit;
+    if (this.#isRecordedUnreadable && this.#unreadableTip === undefined) this.#clearError();
+    return true;
+  }
+
+  /** The manifests that were applied at a commit. `wanted` maps each object to its digest, if it has one. */
+  async readEarlier(
+    commit: string,
+    wanted: ReadonlyMap<ObjectKey, string | undefined>,
+  ): Promise<EarlierManifests> {
+    return readEarlier(commit, wanted, {
+      setup: this.#setup,
+      inputs: this.inputs,
+      checkOut: async (inputs) => this.#checkOut(commit, inputs),
+    });
+  }
+
+  async #activate(): Promise<void> {
+    const { inputs } = this;
+    const hasNewInputs = await inputs.refresh(this.#tip);
+    if (hasNewInputs && this.#rejected !== undefined)
+      this.#rejected = { ...this.#rejected, commit: "", retryAtMs: undefined };
+    if (await this.#isUnknownKindServed()) {
+      const lastGood = await inputs.lastGood();
+      if (this.desired !== undefined) await this.#try(this.desired.revision, lastGood);
     }
-    if (commit === stack.unreadableTip) clearRefusal(stack);
-  } catch (error) {
-    if (!(error instanceof SourceError)) throw error;
-    if (isTip) stack.unreadableTip = commit;
-    noteRefusal(stack, error);
+    if (this.#tip === this.desired?.revision && inputs.areActive) {
+      // The branch may have been reset from a rejected commit.
+      this.#rejected = undefined;
+      return;
+    }
+    if (this.#tip !== "") await this.#try(this.#tip, inputs.current);
+    if (this.#active === undefined) await this.#tryRecorded();
+  }
+
+  async #tryRecorded(): Promise<void> {
+    const epoch = this.#epoch;
+    const { revision } = (await this.#parts.state.read()).content;
+    if (revision === "") return;
+    const lastGood = await this.inputs.lastGood();
+    const isTried = revision === this.#tip && lastGood === this.inputs.current;
+    if (!isTried && epoch === this.#epoch) await this.#try(revision, lastGood);
+  }
+
+  /** Validation errors are reported for the tip only. */
+  async #try(commit: string, inputs: InputOptions): Promise<void> {
+    const { config, ports } = this.#setup;
+    const isTip = commit === this.#tip && inputs === this.inputs.current;
+    if (isTip && this.isTipRejected && ports.clock.now() < (this.retryAtMs ?? Infinity)) return;
+    const epoch = this.#epoch;
+    try {
+      const result = await this.#checkOut(commit, inputs);
+      const message = result.ok ? (await ports.source.readCommit(commit)).message : "";
+      if (epoch !== this.#epoch) return;
+      if (result.ok) {
+        this.#active = { ...result.value, confirmsPrune: confirmsPrune(message, config.name) };
+        this.inputs.activate(result.value.desired, inputs);
+      }
+      if (isTip)
+        this.#rejected = result.ok
+          ? undefined
+          : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
+      if (commit === this.#unreadableTip) this.#clearError();
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      if (isTip) this.#unreadableTip = commit;
+      this.#parts.errors.set("source", error);
+    }
+  }
+
+  async #checkOut(commit: string, inputs: InputOptions): Promise<CheckOut> {
+    const options = describeCheckOut(this.#setup, { ...this.#setup.ports, cache: this.#cache });
+    return this.#parts.checkOut(commit, { ...options, ...inputs });
+  }
+
+  /** The checkout had to guess whether an unknown kind is namespaced, so it is repeated once the kind is served. */
+  async #isUnknownKindServed(): Promise<boolean> {
+    const kinds = this.#active?.unknownKinds ?? [];
+    const served = await Promise.all(
+      kinds.map(async (kind) => this.#setup.ports.cluster.findKind(kind)),
+    );
+    return served.some((each) => each !== undefined);
+  }
+
+  #clearError(): void {
+    this.#isRecordedUnreadable = false;
+    this.#unreadableTip = undefined;
+    if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }
 }
 
-function isRetryDue({ retryTipAtMs, setup }: Stack): boolean {
-  return retryTipAtMs !== undefined && retryTipAtMs <= setup.ports.clock.now();
-}
-
-function clearRefusal(stack: Stack): void {
-  stack.unreadableTip = undefined;
-  stack.refusals.delete("source");
-}
-
-/**
- * Tells before a pass that acts when what is in force does not follow what the parent names. Whoever rewrote the branch may not
- * know that a cluster follows it: what went with the old history goes back there too. Nothing hangs on the answer.
- */
-export async function warnOfRewrite(stack: Stack): Promise<void> {
-  const { log, source } = stack.setup.ports;
-  const tip = stack.desired?.revision ?? "";
-  // Tags and pinned commits need not descend from one another.
-  if (tip === stack.comparedRevision || !followsBranch(stack.setup.config.source)) return;
-  const before = await findRevisionBefore(stack);
-  if (before === undefined) return;
-  stack.comparedRevision = tip;
-  if (before === "" || before === tip) return;
-  const rewrite = await findRewrite(source, { before, tip });
-  if (rewrite === undefined) return;
-  const [next, last] = [shortCommit(tip), shortCommit(before)];
-  log.warn(`commit ${next} is not a descendant of the previous revision ${last}: ${rewrite}`, {
-    stack: stack.setup.config.name,
-    commit: tip,
-    before,
-  });
-}
-
-/** `undefined` when the cluster does not say: whatever the pass needs of the parent is refused, too, and tells it. */
-async function findRevisionBefore(stack: Stack): Promise<string | undefined> {
-  try {
-    return (await readStackParent(stack)).content.revision;
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return undefined;
-  }
-}
-
-/** How a branch came to a tip that does not follow the commit before; `undefined` when it follows, or nobody can tell. */
+/** Why a tip does not descend from the commit before it, if that can be told. @throws {SourceError} */
 async function findRewrite(
   source: SourcePort,
-  { before, tip }: { readonly before: string; readonly tip: string },
+  before: string,
+  tip: string,
 ): Promise<string | undefined> {
   try {
-    switch (await source.relate(before, tip)) {
-      case "same":
-      case "ancestor":
-        return undefined;
-      case "descendant":
-        return "the branch was reset to an earlier commit";
-      case "diverged":
-        return "the branch's history was rewritten";
-      case "unknown":
-        await source.readCommit(before);
-        return undefined;
-    }
+    const relation = await source.relate(before, tip).catch((error: unknown) => {
+      if (!(error instanceof SourceError)) throw error;
+      return "unknown";
+    });
+    if (relation === "descendant") return "the branch was reset to an earlier commit";
+    if (relation === "diverged") return "the branch's history was rewritten";
+    if (relation === "unknown") await source.readCommit(before);
+    return undefined;
   } catch (error) {
-    if (!(error instanceof SourceError)) throw error;
-    if (error.code !== "lost-commit") return undefined;
+    if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
     return "the previous revision is not in the repository; the history was rewritten or this is a different repository";
   }
-}
-
-/** How a stack reads a commit. */
-export function checkOutOptions({ cache, setup }: Stack, inputs: InputOptions): CheckOutOptions {
-  return { ...describeCheckOut(setup, { ...setup.ports, cache }), ...inputs };
-}
-
-/** How a commit of a stack is read, be the stack open or not. */
-export function describeCheckOut(
-  { config, parent, renderers }: Pick<StackSetup, "config" | "parent" | "renderers">,
-  {
-    cluster,
-    ...read
-  }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
-): CheckOutOptions {
-  return {
-    source: read.source,
-    cache: read.cache,
-    renderers,
-    helm: config.helm,
-    capabilities: async () => cluster.readCapabilities(false),
-    now: () => read.clock.now(),
-    path: config.source.path,
-    reportsPath: config.reports.path,
-    defaultNamespace: config.namespace,
-    associations: config.associations,
-    versionPaths: compileHealth(config.health).versionPaths,
-    templates: compileTemplates(config.secrets),
-    ownObjects: new Set([objectKey(parent)]),
-    findScopes: async (written) => findScopes(cluster, kindsOf(written)),
-  };
-}
-
-/** A kind that nobody knew at check-out is served now: whether its objects have a namespace has to be read anew. */
-async function isAnyServed(stack: Stack): Promise<boolean> {
-  const { cluster } = stack.setup.ports;
-  const served = await Promise.all(stack.unknownKinds.map(async (kind) => cluster.findKind(kind)));
-  return served.some((each) => each !== undefined);
-}
-
-async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {
-  const scopes = new Map<string, "namespaced" | "cluster">();
-  for (const kind of kinds) {
-    // oxlint-disable-next-line no-await-in-loop -- answered from cached discovery
-    const served = await cluster.findKind(kind);
-    if (served !== undefined) {
-      scopes.set(kindKey(kind), served.isNamespaced ? "namespaced" : "cluster");
-    }
-  }
-  return (kind) => scopes.get(kindKey(kind));
-}
-
-function noteRefusal(stack: Stack, error: SourceError): void {
-  const { log } = stack.setup.ports;
-  const known = stack.refusals.get("source");
-  if (known?.message !== error.message) {
-    log.warn(error.message, { stack: stack.setup.config.name, code: error.code });
-  }
-  stack.refusals.set("source", { id: "", code: error.code, message: error.message });
 }

@@ -1,7 +1,11 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import { RETRY_KEY } from "../../core/hooks/state.ts";
-import { ANY_KIND, isWithinScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
+import {
+  ANY_KIND,
+  type ApplySetScope,
+  isWithinScope,
+  uniteScopes,
+} from "../../core/inventory/apply-set.ts";
 import {
   EMPTY_PARENT,
   isForeignParent,
@@ -11,149 +15,238 @@ import {
   type SeenParent,
   type StackParent,
 } from "../../core/inventory/stack-parent.ts";
-import { isSameStatusText, parseStatusText } from "../../core/inventory/status-text.ts";
-import { isSameSuspension, type Suspension } from "../../core/inventory/suspension.ts";
+import type { Suspension } from "../../core/inventory/suspension.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { annotationOf, idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
-import { type ObjectId, type ObjectRef, parseKind } from "../../core/object/object-id.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
+import { type ObjectRef, objectKey, parseKind } from "../../core/object/object-id.ts";
 import { guardBody } from "../../core/plan/desired/request-body.ts";
-import type { Look } from "../../core/plan/model/look.ts";
-import type { Plan } from "../../core/plan/model/plan.ts";
-import type { ClusterPort, Following } from "../../ports/cluster-port.ts";
-import { hasEarlierMembers } from "../cache/has-earlier-members.ts";
-import { compareVersions, hasCaughtUp } from "../cache/watches.ts";
-import { holdsStack } from "../leader/elector.ts";
-import type { Stack } from "../reconcile/reconciler.ts";
-import { memberLabels } from "../runtime/selections.ts";
+import type { ClusterPort, FollowingState } from "../../ports/cluster-port.ts";
+import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { isSameParent, readStatus, withRevision } from "./content.ts";
 
-/** How often a write of the parent is tried again after somebody else wrote it. */
+/** Attempts at one write while other clients keep updating the ConfigMap. */
 const CONFLICTS_MAX = 5;
 
-/**
- * Reads the parent once a run; later it is what we wrote.
- *
- * @throws {ClusterError} when it cannot be read, or belongs to another tool or another set.
- */
-export async function readStackParent(stack: Stack): Promise<SeenParent> {
-  if (stack.parent !== undefined) return stack.parent;
-  stack.parent = await readSeenParent(stack);
-  return stack.parent;
-}
+/** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
+export class StateStore {
+  readonly ref: ObjectRef;
+  readonly #setup: StackSetup;
+  #current: SeenParent | undefined;
+  /** Counts invalidations, so that a response from before one is not cached. */
+  #epoch = 0;
+  /** The stack was renamed, and state or members may remain under an earlier name. */
+  #hasEarlierNames: boolean;
 
-/**
- * Before the first write of a pass: the parent names every kind and namespace that is about to hold members, and the commit. So
- * whoever takes the stack over never begins with an older one than was applied.
- */
-export async function extendParent(
-  stack: Stack,
-  pass: { readonly ids: readonly ObjectId[]; readonly revision: string },
-): Promise<void> {
-  const { revision } = pass;
-  const { content } = await readStackParent(stack);
-  const needed = scopeOf(pass.ids, stack.setup.parent.namespace);
-  if (isWithinScope(needed, content.scope) && content.revision === revision) return;
-  await writeParent(stack, (newest) => ({
-    scope: uniteScopes(newest.scope, needed),
-    revision,
-    confirmedPrune: stillConfirmed(stack, newest),
-  }));
-}
+  constructor(setup: StackSetup) {
+    this.#setup = setup;
+    this.ref = { id: setup.parent, apiVersion: "v1" };
+    this.#hasEarlierNames = setup.earlierParents.length > 0;
+  }
 
-/**
- * What was confirmed is over once another revision follows the one it was confirmed for. A revision that was not in force yet
- * may be one that we have not heard of: whoever confirmed it saw a newer tip.
- */
-export function stillConfirmed({ desired }: Stack, newest: StackParent): string {
-  const { confirmedPrune, revision } = newest;
-  const isOver =
-    confirmedPrune === revision && desired !== undefined && desired.revision !== revision;
-  return isOver ? "" : confirmedPrune;
-}
+  /** `undefined` until it is read. */
+  get current(): SeenParent | undefined {
+    return this.#current;
+  }
 
-/** Kinds that turned out to hold members, or may do so: the next write of the parent names them. */
-export function rememberKinds(stack: Stack, kinds: readonly string[]): void {
-  const { parent } = stack;
-  if (parent === undefined) return;
-  const scope = uniteScopes(parent.content.scope, { kinds, namespaces: [] });
-  stack.parent = { ...parent, content: { ...parent.content, scope } };
-}
+  /** The ApplySets whose objects are members: the stack's own, then those of its earlier names. */
+  get memberSets(): readonly string[] {
+    const { applySetId, earlierSets } = this.#setup.rules;
+    return this.#hasEarlierNames ? [applySetId, ...earlierSets] : [applySetId];
+  }
 
-/** A change of the parent, made of what is there. */
-type ParentChange = (newest: StackParent) => Partial<StackParent>;
+  /** The active suspension. One without a valid end time does not expire. */
+  get suspension(): Suspension | undefined {
+    const suspension = this.#current?.content.suspension;
+    return Date.parse(suspension?.until ?? "") <= this.#setup.ports.clock.now()
+      ? undefined
+      : suspension;
+  }
 
-/** Writes what changed of the parent's content; equal content sends nothing. @returns whether something was written. */
-export async function writeParent(stack: Stack, change: ParentChange): Promise<boolean> {
-  for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- each try begins with what the one before found
-    const seen = await readStackParent(stack);
-    const content = { ...seen.content, ...change(seen.content) };
-    if (seen.live !== undefined && isSameParent(content, seen.content)) return false;
-    // oxlint-disable-next-line no-await-in-loop -- see above
-    const live = await applyParent(stack, { live: seen.live, content });
-    if (live !== undefined) {
-      stack.parent = { live, content };
-      return true;
+  /** False until the ConfigMap is read, because it may hold a suspension. */
+  get allowsWrites(): boolean {
+    return this.#current !== undefined && this.suspension === undefined;
+  }
+
+  invalidate(): void {
+    this.#current = undefined;
+    this.#epoch += 1;
+  }
+
+  async read(): Promise<SeenParent> {
+    while (this.#current === undefined) {
+      const epoch = this.#epoch;
+      const fetched = await this.#fetch();
+      if (epoch === this.#epoch) this.#current ??= fetched;
     }
-    stack.parent = undefined;
+    return this.#current;
   }
-  throw new ClusterError(
-    "conflict",
-    `ConfigMap/${stack.setup.parent.namespace}/${stack.setup.parent.name}: another client keeps updating the state ConfigMap; check for a second agent running without a Lease`,
-  );
-}
 
-/** What is kept as text whose equality says all. */
-const TEXTS = ["fights", "restarts", "offers", "queue", "hooks"] as const;
+  async readStatus(): Promise<StackStatus | undefined> {
+    const stored = readStatus((await this.read()).content.status);
+    return stored?.name === this.#setup.config.name ? stored : undefined;
+  }
 
-/** Whether the parent would be written for nothing. */
-export function isSameParent(a: StackParent, b: StackParent): boolean {
-  return (
-    a.revision === b.revision &&
-    a.confirmedPrune === b.confirmedPrune &&
-    isSameSuspension(a.suspension, b.suspension) &&
-    areSameEnds(a.endedJobs, b.endedJobs) &&
-    TEXTS.every((text) => a[text] === b[text]) &&
-    isSameStatusText(a.status, b.status) &&
-    isWithinScope(a.scope, b.scope) &&
-    isWithinScope(b.scope, a.scope)
-  );
-}
+  /** Applies a change to the newest content. @returns false if nothing had to be written. */
+  async write(change: (newest: StackParent) => Partial<StackParent>): Promise<boolean> {
+    for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
+      const seen = await this.read();
+      const changes = change(seen.content);
+      const content = { ...seen.content, ...changes };
+      if (seen.live !== undefined && isSameParent(content, seen.content)) return false;
+      // Callers return no changes once they have lost the Lease.
+      if (Object.keys(changes).length === 0) return false;
+      const epoch = this.#epoch;
+      const live = await this.#apply({ live: seen.live, content });
+      if (live !== undefined) {
+        if (epoch === this.#epoch) this.#current = { live, content };
+        return true;
+      }
+      this.invalidate();
+    }
+    throw new ClusterError(
+      "conflict",
+      `${objectKey(this.ref.id)}: another client keeps updating the state ConfigMap; check for a second agent running without a Lease`,
+    );
+  }
 
-function areSameEnds(a: StackParent["endedJobs"], b: StackParent["endedJobs"]): boolean {
-  return (
-    a.size === b.size &&
-    [...a].every(([key, end]) => {
-      const other = b.get(key);
-      return other?.intentHash === end.intentHash && other.outcome === end.outcome;
-    })
-  );
-}
-
-/** `undefined`: somebody wrote it meanwhile. */
-async function applyParent(stack: Stack, seen: SeenParent): Promise<JsonObject | undefined> {
-  const { setup } = stack;
-  const body = renderParent(seen.content, {
-    id: setup.parent,
-    stack: setup.config.name,
-    applySetId: setup.rules.applySetId,
-    version: setup.version,
-  });
-  try {
-    const { object } = await setup.ports.cluster.apply({
-      ref: parentRef(stack),
-      body: seen.live === undefined ? body : guardBody(body, seen.live),
-      isDryRun: false,
+  /**
+   * Records what must survive a crash during a plan's steps: the inventory, so that nothing escapes pruning; hook outcomes, whose
+   * tasks may be deleted; and the revision, so that no later leader starts from an older one.
+   *
+   * @returns false if a write was needed but not allowed.
+   */
+  async writeAhead(
+    {
+      revision,
+      scope,
+      hooks,
+    }: {
+      readonly revision: string;
+      readonly scope: ApplySetScope | undefined;
+      readonly hooks?: string | undefined;
+    },
+    mayWrite: () => boolean,
+  ): Promise<boolean> {
+    const { content } = await this.read();
+    const isCovered =
+      scope === undefined || (isWithinScope(scope, content.scope) && content.revision === revision);
+    if (isCovered && (hooks ?? content.hooks) === content.hooks) return true;
+    let isAllowed = false;
+    await this.write((newest) => {
+      isAllowed = mayWrite();
+      if (!isAllowed) return {};
+      return {
+        ...withRevision(newest, revision),
+        hooks: hooks ?? newest.hooks,
+        scope: uniteScopes(newest.scope, scope ?? newest.scope),
+      };
     });
-    return object;
-  } catch (error) {
-    if (error instanceof ClusterError && error.code === "conflict") return undefined;
-    if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-    await createAgentNamespace(setup.ports.cluster, setup.parent.namespace);
-    return undefined;
+    return isAllowed;
+  }
+
+  /** Adds kinds that may have members. The next write stores them. */
+  addKinds(kinds: readonly string[]): void {
+    if (this.#current === undefined) return;
+    const { live, content } = this.#current;
+    const scope = uniteScopes(content.scope, { kinds, namespaces: [] });
+    this.#current = { live, content: { ...content, scope } };
+  }
+
+  /** Takes an update from the watch, such as a suspension. A watch may lag, so it never replaces the first read. */
+  noticeUpdate(live: JsonObject): void {
+    const known = this.#current;
+    if (known === undefined || (known.live !== undefined && !isNewer(live, known.live))) return;
+    if (isForeignParent(live, this.#setup.rules.applySetId)) this.invalidate();
+    else this.#current = { live, content: readParent(live) };
+  }
+
+  /** The watch does not show the ConfigMap. If it was deleted, the next write recreates it with the known content. */
+  noticeAbsence(watch: FollowingState): void {
+    const known = this.#current;
+    if (known?.live !== undefined && hasCaughtUp(watch, known.live))
+      this.#current = { ...known, live: undefined };
+  }
+
+  /** Deletes the ConfigMaps of earlier names. Call it once no member carries such a name. */
+  async deleteEarlier(mayWrite: () => boolean): Promise<void> {
+    for (const live of await this.#readEarlier()) {
+      if (!this.allowsWrites || !mayWrite()) return;
+      await this.#setup.ports.cluster.delete({
+        ref: { id: idOf(live), apiVersion: "v1" },
+        uid: uidOf(live),
+        resourceVersion: resourceVersionOf(live),
+      });
+    }
+    this.#hasEarlierNames = false;
+  }
+
+  /** `undefined`: read it again and retry. */
+  async #apply({ live, content }: SeenParent): Promise<JsonObject | undefined> {
+    const { config, parent, ports, rules, version } = this.#setup;
+    const body = renderParent(content, {
+      id: parent,
+      stack: config.name,
+      applySetId: rules.applySetId,
+      version,
+    });
+    try {
+      const guarded = live === undefined ? body : guardBody(body, live);
+      return (await ports.cluster.apply({ ref: this.ref, body: guarded, isDryRun: false })).object;
+    } catch (error) {
+      if (error instanceof ClusterError && error.code === "conflict") return undefined;
+      if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
+      await createAgentNamespace(ports.cluster, parent.namespace);
+      return undefined;
+    }
+  }
+
+  async #fetch(): Promise<SeenParent> {
+    const seen = await this.#setup.ports.cluster.read(this.ref);
+    const name = objectKey(this.ref.id);
+    if (seen.kind === "unreadable")
+      throw new ClusterError(
+        "forbidden",
+        `${name}: cannot read the state ConfigMap: ${seen.reason}`,
+      );
+    if (seen.kind !== "present") return { live: undefined, content: await this.#rebuild() };
+    if (isForeignParent(seen.object, this.#setup.rules.applySetId)) {
+      throw new ClusterError(
+        "not-ours",
+        `${name}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
+      );
+    }
+    const content = readParent(seen.object);
+    // The stack may have run under its new name before `renamedFrom` was set.
+    const earlier = this.#hasEarlierNames ? await this.#readEarlier() : [];
+    const scope = earlier.map((each) => readParent(each).scope).reduce(uniteScopes, content.scope);
+    return { live: seen.object, content: { ...content, scope } };
+  }
+
+  /** Without a ConfigMap, the cluster is searched for kinds that have members. */
+  async #rebuild(): Promise<StackParent> {
+    const found = await this.#setup.ports.cluster.findKindsOf(memberLabel(...this.memberSets));
+    const earlier = (await this.#readEarlier()).map(readParent);
+    const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
+    // A stack that never wrote anything has no members among the kinds that cannot be listed.
+    const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
+    const kinds = isNew ? [] : [...found.kinds, ...found.unknown, ...found.unanswered];
+    const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];
+    return { ...(earlier[0] ?? EMPTY_PARENT), scope: scopes.reduce(uniteScopes) };
+  }
+
+  async #readEarlier(): Promise<readonly JsonObject[]> {
+    const { earlierParents, ports, rules } = this.#setup;
+    const seen = await ports.cluster.readMany(
+      earlierParents.map((id) => ({ id, apiVersion: "v1" })),
+    );
+    return [...seen.values()].flatMap((each) =>
+      each.kind === "present" && isParentOf(each.object, rules.earlierSets) ? [each.object] : [],
+    );
   }
 }
 
-/** @throws {ClusterError} when it may not be created. */
+/** @throws {ClusterError} */
 export async function createAgentNamespace(cluster: ClusterPort, name: string): Promise<void> {
   const id = { group: "", kind: "Namespace", namespace: "", name };
   await cluster.apply({
@@ -161,165 +254,4 @@ export async function createAgentNamespace(cluster: ClusterPort, name: string): 
     body: { apiVersion: "v1", kind: "Namespace", metadata: { name } },
     isDryRun: false,
   });
-}
-
-async function readSeenParent(stack: Stack): Promise<SeenParent> {
-  const sighting = await stack.setup.ports.cluster.read(parentRef(stack));
-  const name = `ConfigMap/${stack.setup.parent.namespace}/${stack.setup.parent.name}`;
-  switch (sighting.kind) {
-    case "absent":
-    case "not-served":
-      return { live: undefined, content: await rebuildParent(stack) };
-    case "unreadable":
-      throw new ClusterError(
-        "forbidden",
-        `${name}: cannot read the state ConfigMap: ${sighting.reason}`,
-      );
-    case "present":
-      if (isForeignParent(sighting.object, stack.setup.rules.applySetId)) {
-        throw new ClusterError(
-          "not-ours",
-          `${name}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
-        );
-      }
-      return { live: sighting.object, content: await joinEarlier(stack, sighting.object) };
-  }
-}
-
-/**
- * A parent of the present name, with what holds members under earlier ones: the stack may have run under its new name before
- * anybody said what it was called.
- */
-async function joinEarlier(stack: Stack, live: JsonObject): Promise<StackParent> {
-  const content = readParent(live);
-  if (stack.hasForgotten) return content;
-  const earlier = (await readEarlierParents(stack)).map((each) => readParent(each).scope);
-  return { ...content, scope: [content.scope, ...earlier].reduce(uniteScopes) };
-}
-
-/** A parent that was lost, or never was: which kinds hold members is asked of the cluster. */
-async function rebuildParent(stack: Stack): Promise<StackParent> {
-  const found = await stack.setup.ports.cluster.findKindsOf(memberLabels(stack));
-  const earlier = (await readEarlierParents(stack)).map(readParent);
-  const [content = EMPTY_PARENT] = earlier;
-  const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
-  // Of a stack that never wrote anything, what may not be listed holds nothing either.
-  const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
-  const kinds = isNew ? [] : [...found.kinds, ...found.unknown, ...found.unanswered];
-  const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];
-  return { ...content, scope: scopes.reduce(uniteScopes) };
-}
-
-/** What the stack remembered under earlier names, and is still there. Other objects of such a name are not ours. */
-async function readEarlierParents({ setup }: Stack): Promise<readonly JsonObject[]> {
-  const { cluster } = setup.ports;
-  const refs = setup.earlierParents.map((id) => ({ id, apiVersion: "v1" }));
-  const sightings = await cluster.readMany(refs);
-  return [...sightings.values()].flatMap((each) =>
-    each.kind === "present" && isParentOf(each.object, setup.rules.earlierSets)
-      ? [each.object]
-      : [],
-  );
-}
-
-/**
- * Once all of the stack carries its present name, what it remembered under earlier ones is deleted. What stays under an earlier name
- * keeps the parent of that name.
- *
- * @throws {ClusterError} when the cluster refuses that.
- */
-export async function forgetEarlierParents(stack: Stack): Promise<void> {
-  if (stack.hasForgotten || hasEarlierMembers(stack)) return;
-  const { cluster } = stack.setup.ports;
-  for (const live of await readEarlierParents(stack)) {
-    if (!mayWrite(stack)) return;
-    const ref = { id: idOf(live), apiVersion: "v1" };
-    const guard = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
-    // oxlint-disable-next-line no-await-in-loop -- one or two in the life of a stack
-    await cluster.delete({ ref, ...guard });
-  }
-  stack.hasForgotten = true;
-}
-
-/** Takes what somebody else wrote since from the watch: a person may suspend the stack, or confirm its deletes. */
-export function noticeParent(stack: Stack, seen: JsonObject): void {
-  const known = stack.parent?.live;
-  const isNewer =
-    known === undefined || compareVersions(resourceVersionOf(seen), resourceVersionOf(known)) > 0;
-  if (!isNewer) return;
-  // Somebody else's now: it is read, and that says so.
-  const isForeign = isForeignParent(seen, stack.setup.rules.applySetId);
-  stack.parent = isForeign ? undefined : { live: seen, content: readParent(seen) };
-}
-
-/**
- * Somebody deleted it: the next record of a pass makes it anew, with what was known of it. Only a watch that is as new as what we
- * know of it tells.
- */
-export function noticeLostParent(stack: Stack, following: Following | undefined): void {
-  const { parent } = stack;
-  if (parent?.live === undefined || following === undefined) return;
-  if (hasCaughtUp([following.state()], parent.live)) stack.parent = { ...parent, live: undefined };
-}
-
-export function parentRef(stack: Stack): ObjectRef {
-  return { id: stack.setup.parent, apiVersion: "v1" };
-}
-
-/** The suspension of the stack that is in force now. One whose end is no time does not end by itself. */
-export function findSuspension(stack: Stack): Suspension | undefined {
-  const suspension = stack.parent?.content.suspension;
-  const endsAtMs = endOfSuspension(suspension);
-  const isOver = endsAtMs !== undefined && endsAtMs <= stack.setup.ports.clock.now();
-  return isOver ? undefined : suspension;
-}
-
-/** Epoch milliseconds. */
-export function endOfSuspension(suspension: Suspension | undefined): number | undefined {
-  const endsAtMs = Date.parse(suspension?.until ?? "");
-  return Number.isNaN(endsAtMs) ? undefined : endsAtMs;
-}
-
-/**
- * Whether objects of the stack may be written now: it is ours, and nobody holds it still. While nobody knows what the parent
- * says, nobody knows that.
- */
-export function mayWrite(stack: Stack): boolean {
-  return holdsStack(stack) && stack.parent !== undefined && findSuspension(stack) === undefined;
-}
-
-/** The parent is an object that people can edit: what is no status counts as none. */
-export function readStatus(text: string): StackStatus | undefined {
-  if (text === "") return undefined;
-  try {
-    return parseStatusText(JSON.parse(text));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}
-
-export async function readHookRecord(stack: Stack): Promise<NonNullable<Look["hooks"]>> {
-  const { content, live } = await readStackParent(stack);
-  return { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) };
-}
-
-/**
- * Records the hook state that a plan rests on, so that no outcome is lost with a deleted task. A superseded plan records
- * nothing. Returns whether the plan's steps may be executed.
- */
-export async function recordHooks(
-  stack: Stack,
-  { hookState, revision }: Plan,
-  isCurrent: boolean,
-): Promise<boolean> {
-  if (hookState === undefined || hookState === stack.parent?.content.hooks) return true;
-  if (!isCurrent) return false;
-  // Without the revision, a restarted agent would begin at older content and take that for a change.
-  await writeParent(stack, (newest) => ({
-    hooks: hookState,
-    revision,
-    confirmedPrune: stillConfirmed(stack, newest),
-  }));
-  return true;
 }

@@ -1,5 +1,4 @@
-import type { Stack } from "../../agent/reconcile/reconciler.ts";
-import { refreshTip } from "../../agent/source/tracker.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isRemoteUrl } from "../../core/source/address.ts";
 
@@ -7,7 +6,7 @@ import { isRemoteUrl } from "../../core/source/address.ts";
  * The status of a stack that no agent has looked at: whether its repository is there is all that can be said. A remote one is
  * not asked: `status` needs the cluster alone.
  */
-export async function describeUnseen(stack: Stack): Promise<StackStatus> {
-  if (!isRemoteUrl(stack.setup.config.source.url)) await refreshTip(stack);
-  return { ...stack.status, refusals: [...stack.refusals.values()] };
+export async function describeUnseen(stack: Reconciler): Promise<StackStatus> {
+  if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();
+  return { ...stack.status, refusals: stack.errors.list() };
 }

@@ -1,5 +1,5 @@
 import type { LiveView } from "../../agent/reconcile/live-view.ts";
-import type { Stack } from "../../agent/reconcile/reconciler.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { DemoStage } from "../../ports/demo-stage.ts";
@@ -14,7 +14,7 @@ import type { Palette } from "../terminal/palette.ts";
 
 /** A stack with its connections open. */
 export interface OpenedStack {
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly lease: LeasePort;
 }
 
@@ -89,6 +89,7 @@ export interface RunningEmbedded {
 interface Served {
   readonly view: LiveView;
   readonly isReady: () => boolean;
+  readonly findStuck: () => readonly string[];
   /** Has the stacks of these repositories look, all when no URL is among them. @returns how many. */
   readonly ring: (repositories: readonly string[]) => number;
 }

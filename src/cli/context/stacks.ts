@@ -1,4 +1,3 @@
-import { closeStack } from "../../agent/reconcile/reconciler.ts";
 import type { PreviewOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "./config.ts";
 import type { OpenedStack, Outside } from "./outside.ts";
@@ -15,6 +14,6 @@ export async function withStacks<Result>(
   try {
     return await Promise.all(opened.map(use));
   } finally {
-    await Promise.all(opened.map(async ({ stack }) => closeStack(stack)));
+    await Promise.all(opened.map(async ({ stack }) => stack.close()));
   }
 }

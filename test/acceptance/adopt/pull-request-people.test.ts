@@ -72,7 +72,9 @@ describeReal("what people do to a pull request at a real Gitea", () => {
     const opened = await open();
     const { repository, clock, stack } = opened;
     await edit(opened, "grey");
-    expect(stack.stack.parent?.content.offers).toContain(stack.stack.offerDesk.notes.pushed);
+    expect(stack.stack.state.current?.content.offers).toContain(
+      stack.stack.pullRequests.proposal.notes.pushed,
+    );
 
     const reports = { every: EVERY, author: { name: "Robot", email: "robot@example.org" } };
     const again = await openGiteaStack(gitea(), { clock, at: repository, reports, like: stack });

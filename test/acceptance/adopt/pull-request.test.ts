@@ -134,7 +134,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
   test("the commit status says how far the commit came", async () => {
     const opened = await open();
     const context = `lockstep/test/${opened.stack.name}`;
-    const first = opened.stack.stack.tip;
+    const first = opened.stack.stack.source.tip;
     await opened.pass();
     const [newest] = (await gitea().statusesOf(opened.repository, first)) ?? [];
     expect(newest).toMatch(new RegExp(`^${context} success in sync at`));

@@ -50,7 +50,7 @@ async function writesOfJob(stack: TestStack, mark: number): Promise<readonly str
 }
 
 function hasEnded(stack: TestStack): boolean {
-  return [...stack.stack.memory.values()].some(({ ended }) => ended !== undefined);
+  return [...stack.stack.planning.memory.entries.values()].some(({ ended }) => ended !== undefined);
 }
 
 function phaseOf(stack: TestStack, object: JsonObject): string | undefined {

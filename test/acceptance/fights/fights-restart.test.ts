@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../../src/core/object/json.ts";
+import { setLeader } from "../../support/agent/leadership.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -113,14 +114,14 @@ describeReal("Fights and restarts", () => {
       clock: holder.clock,
       stack: await openTestStack({ like: holder.stack, clock: holder.clock }),
     };
-    watcher.stack.stack.isHolder = false;
+    setLeader(watcher.stack.stack, false);
     await passUntil(watcher.stack, "it watches", ({ objects }) => objects.length === 1);
     for (let round = 1; round <= 6; round += 1) {
       await paint(holder, target, `grey-${round}`);
     }
     await untilTold(holder);
-    watcher.stack.stack.isHolder = true;
-    watcher.stack.stack.parent = undefined;
+    setLeader(watcher.stack.stack, true);
+    watcher.stack.stack.state.invalidate();
     const { status, writes } = await look(watcher, target);
     expect(writes).toEqual([]);
     expect(briefFights(status.fights)).toEqual(["/data/sky by painter: 5, contested"]);

@@ -51,7 +51,10 @@ describeReal("what changes while a gate is shut", () => {
           async beforeApply({ ref }) {
             if (ref.id.name !== "a2" || second !== "") return;
             second = await stack.commit(settingsInOrder(names, "second"));
-            await eventually("the agent knows the second commit", () => stack.stack.tip === second);
+            await eventually(
+              "the agent knows the second commit",
+              () => stack.stack.source.tip === second,
+            );
           },
         }),
     });

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { refreshTip, takeRevision } from "../../../src/agent/source/tracker.ts";
 import { describeGraph } from "../../../src/core/graph/document.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../src/core/object/json.ts";
 import { auditMark } from "../../support/cluster/audit-log.ts";
@@ -193,10 +192,11 @@ async function edgesOf(
     "target.yaml": manifestText(pair.target),
     "dependent.yaml": manifestText(pair.dependent),
   });
-  await refreshTip(stack.stack);
-  await takeRevision(stack.stack);
-  const { desired } = stack.stack;
-  if (desired?.revision !== stack.stack.tip) return [JSON.stringify(stack.stack.problems)];
+  await stack.stack.source.fetch();
+  await stack.stack.source.activate();
+  const { desired } = stack.stack.source;
+  if (desired?.revision !== stack.stack.source.tip)
+    return [JSON.stringify(stack.stack.source.problems)];
   return describeGraph(desired.graph).edges.map(
     ({ from, to, gate, origin, informational }) =>
       `${shortId(from)} → ${to} ${origin}${informational ? " informational" : ""}${gate === "lockstep" ? "" : ` ${gate}`}`,

@@ -33,7 +33,7 @@ async function serve(definition: JsonObject, served: boolean): Promise<void> {
 }
 
 function scopeOf({ stack }: TestStack): readonly string[] {
-  return stack.parent?.content.scope.kinds ?? [];
+  return stack.state.current?.content.scope.kinds ?? [];
 }
 
 /** The garbage collector may need a minute to learn of a new kind; only then it lets go of what is deleted. */

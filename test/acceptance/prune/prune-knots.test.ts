@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { setLeader } from "../../support/agent/leadership.ts";
 import {
   makeFamily,
   openFirst,
@@ -71,14 +72,14 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
 
   test("O19: so they do when two replicas hold one stack each", async () => {
     const { shop, billing, family } = await openKnot(TWO);
-    const replica = { ...family, open: new Map<string, Stack>() };
+    const replica = { ...family, open: new StackRegistry() };
     const [otherShop, otherBilling] = [
       await openTestStack({ like: shop, family: familyOf(replica, billing) }),
       await openTestStack({ like: billing, family: familyOf(replica, shop) }),
     ];
     // This replica holds the first stack, the other one the second: each looks at both.
-    billing.stack.isHolder = false;
-    otherShop.stack.isHolder = false;
+    setLeader(billing.stack, false);
+    setLeader(otherShop.stack, false);
     await drop(shop, "one");
     await drop(billing, "two");
     await eventually("both are gone", async () => {

@@ -45,7 +45,7 @@ describeReal("Prune of a stack that is renamed", () => {
     const after = await renamed(before);
     expect(await after.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await deletesSince(after, mark)).toEqual(["web", "database", `lockstep-${before.name}`]);
-    expect(after.stack.parent?.content.scope.kinds).toEqual(["ConfigMap"]);
+    expect(after.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
   });
 
   test("O19: it keeps its objects, and what it remembered", async () => {

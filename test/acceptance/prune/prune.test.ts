@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { confirmPrune } from "../../../src/agent/operations/controls.ts";
-import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { objectAt, textAt } from "../../../src/core/object/json.ts";
 import { uidOf } from "../../../src/core/object/live-object.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
@@ -127,10 +127,10 @@ describeReal("Prune", () => {
     const { orphans, inSync } = await stack.sync();
     expect(inSync).toBe(false);
     expect(orphans.map(({ action, confirm }) => `${action} ${confirm}`)).toEqual(
-      files.map(() => `hold ${stack.stack.tip}`),
+      files.map(() => `hold ${stack.stack.source.tip}`),
     );
     expect(await deletesSince(stack, mark)).toEqual([]);
-    expect(await confirmPrune(stack.stack, stack.stack.tip.slice(0, 7))).toBe(true);
+    expect(await confirmPrune(stack.stack, stack.stack.source.tip.slice(0, 7))).toBe(true);
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
   });
 
@@ -158,7 +158,7 @@ describeReal("Prune", () => {
   test("O19: an object that moves to another stack of the agent is never deleted", async () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
-    const family = { names, open: new Map<string, Stack>() };
+    const family = { names, open: new StackRegistry() };
     const from = await openTestStack({ name: names[0] ?? "", family });
     const { namespace, agentNamespace } = from;
     const to = await openTestStack({ name: names[1] ?? "", namespace, agentNamespace, family });

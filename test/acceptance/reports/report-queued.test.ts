@@ -1,6 +1,5 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { settleReport } from "../../../src/agent/publish/reports.ts";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -148,7 +147,7 @@ async function paint(stack: TestStack, data: JsonObject): Promise<void> {
 /** A pass, and the report's try that it began; then a pass that can tell of it. */
 async function passSettled(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
-  await settleReport(stack.stack);
+  await stack.stack.reports.settle();
   return stack.pass();
 }
 

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { settleReport } from "../../../src/agent/publish/reports.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -97,7 +96,7 @@ describeReal("What the agent tells", () => {
       await refuseReports(repository);
       await changeAll(stack);
       await stack.pass();
-      await settleReport(stack.stack);
+      await stack.stack.reports.settle();
       await stack.commit(manifestFiles(...REFUSED));
       await passes(stack, 2);
       if (server !== undefined) {

@@ -2,7 +2,6 @@ import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { settleReport } from "../../../src/agent/publish/reports.ts";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -74,6 +73,6 @@ describeReal("A drift report that is signed", () => {
 /** A pass, and the report's try that it began; then a pass that can tell of it. */
 async function passSettled(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
-  await settleReport(stack.stack);
+  await stack.stack.reports.settle();
   return stack.pass();
 }

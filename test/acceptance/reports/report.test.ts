@@ -75,7 +75,7 @@ describeReal("The drift report in the repository", () => {
         `drift-reports/test/${stack.name}.md`,
       ]);
       expect(found.report).toMatchObject({
-        revision: stack.stack.tip,
+        revision: stack.stack.source.tip,
         drift: "found",
         entries: [
           {
@@ -197,14 +197,14 @@ describeReal("The drift report in the repository", () => {
     const { commits } = await readLedger(stack);
     expect(commits).toHaveLength(1);
     await passes(stack, 2);
-    const [mark, tip] = [await auditMark(), stack.stack.tip];
+    const [mark, tip] = [await auditMark(), stack.stack.source.tip];
     const before = await stack.preview();
 
     await passes(stack, 3);
     const after = await stack.preview();
 
     expect(after).toEqual(before);
-    expect(stack.stack.tip).toBe(tip);
+    expect(stack.stack.source.tip).toBe(tip);
     expect(await writesSince(stack, mark)).toEqual([]);
     await mergeLedger(stack);
     await passes(stack, 3);
@@ -224,7 +224,7 @@ describeReal("The drift report in the repository", () => {
     await stack.commit({ ...Object.fromEntries(files), "notes/broken.yaml": "a: [" });
     await passes(stack, 3);
     const status = await stack.preview();
-    expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.tip });
+    expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.source.tip });
     expect(planOf(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
     const target = targetIn(stack.namespace, settings("stray", {}));
     expect(await admin().find(target)).toBeUndefined();

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { closeStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
@@ -231,7 +230,7 @@ function isAtRest({ stack: { stack } }: Stage): boolean {
 
 async function replaceAgent(stage: Stage): Promise<void> {
   const { stack: like, clock, whenDone } = stage;
-  await closeStack(like.stack);
+  await like.stack.close();
   stage.requests = numberRequests();
   const wrapCluster = stage.requests.wrap;
   stage.stack = await openTestStack({ like, clock, config: CONFIG, wrapCluster, whenDone });

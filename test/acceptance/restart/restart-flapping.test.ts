@@ -50,7 +50,7 @@ async function flap(stack: TestStack, content: string): Promise<void> {
   const key = idIn(stack.namespace, secret("db", {}));
   const wanted = Buffer.from(content).toString("base64");
   await eventually("the change is seen", () =>
-    [...stack.stack.view.followings.values()].some((following) =>
+    stack.stack.cache.watches.all.some((following) =>
       [...following.state().objects].some(
         ([id, object]) => id === key && textAt(object, "data", "a") === wanted,
       ),

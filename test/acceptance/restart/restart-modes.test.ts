@@ -67,7 +67,7 @@ async function changeWatched(stack: TestStack): Promise<{
 }
 
 function isFollowed({ stack }: TestStack, id: string): boolean {
-  return [...stack.view.followings.values()].some((each) =>
+  return stack.cache.watches.all.some((each) =>
     [...each.state().objects.keys()].some((key) => key === id),
   );
 }

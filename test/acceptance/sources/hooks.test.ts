@@ -1,6 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { settleReport } from "../../../src/agent/publish/reports.ts";
-import { openHookDesk } from "../../../src/agent/reconcile/webhooks.ts";
+import { WebhookRouter } from "../../../src/agent/reconcile/webhooks.ts";
 import { startHooksServer } from "../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { hostRepository } from "../../support/git/hosted-repository.ts";
@@ -24,13 +23,13 @@ async function openHooked(): Promise<{
 }> {
   const { folder, source, server } = await hostRepository("an https server");
   const stack = await openTestStack({ repository: folder, source, config: [SELDOM] });
-  const desk = openHookDesk();
-  onTestFinished(desk.enter(stack.stack));
+  const desk = new WebhookRouter();
+  onTestFinished(desk.add(stack.stack));
   const hooks = await startHooksServer(
     { host: "127.0.0.1", port: 0 },
     {
       readSecret: async () => Promise.resolve(SECRET),
-      ring: (repositories) => desk.ring(repositories),
+      ring: (repositories) => desk.trigger(repositories),
       metrics: { hookAnswered: () => undefined },
       log: stack.stack.setup.ports.log,
       now: () => realClock.now(),
@@ -40,7 +39,7 @@ async function openHooked(): Promise<{
   await stack.commit(manifestFiles(settings("colours", { sky: "blue" })));
   stack.start();
   await stack.until("all is applied", ({ inSync }) => inSync);
-  await settleReport(stack.stack);
+  await stack.stack.reports.settle();
   return {
     stack,
     port: hooks.port,
@@ -57,7 +56,7 @@ describeReal("A push that the forge tells of", () => {
     });
     const sentAt = Date.now();
     const answer = await sendHook(port, { body, headers: githubHeaders(SECRET, body) });
-    await stack.until("the commit is seen", () => stack.stack.tip === commit);
+    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
     expect([answer.status, Date.now() - sentAt < 1_000]).toEqual([202, true]);
     await stack.until("it is applied", ({ revision, inSync }) => inSync && revision === commit);
     const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
@@ -89,7 +88,7 @@ describeReal("A push that the forge tells of", () => {
     const seconds = (Date.now() - beganAt) / 1_000;
     const commit = await stack.commit(manifestFiles(settings("colours", { sky: "white" })));
     await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
-    await stack.until("the commit is seen", () => stack.stack.tip === commit);
+    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
     expect(asked() - before).toBeLessThanOrEqual(4 * (seconds + 1) + 2);
   });
 });

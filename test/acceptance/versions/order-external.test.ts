@@ -249,7 +249,7 @@ function heldBy(stack: TestStack): readonly string[] {
 /** Git's version was applied. */
 function isAt(stack: TestStack, version: string): boolean {
   const object = stack.object(idOf(stack));
-  return object?.appliedRevision === stack.stack.tip && object.version.declared === version;
+  return object?.appliedRevision === stack.stack.source.tip && object.version.declared === version;
 }
 
 function basic(): string {

@@ -18,9 +18,10 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map(async (server) => server.close()));
 });
 
-async function probes(isReady = true): Promise<number> {
+async function probes(isReady = true, stuck: readonly string[] = []): Promise<number> {
   const server = await startProbesServer(LOOPBACK, {
     isReady: () => isReady,
+    findStuck: () => stuck,
     metrics: {
       text: async () => "lockstep_passes_total 1\n",
       contentType: "text/plain; version=0.0.4",
@@ -242,3 +243,11 @@ async function listenOnce(port: number): Promise<string> {
     server.listen(port, "127.0.0.1", () => server.close(() => resolve("free")));
   });
 }
+
+test("/healthz fails and names a loop that is stuck", async () => {
+  const answer = await ask(await probes(true, ["the source loop of stack shop"]), "/healthz");
+  expect([answer.status, answer.body.trim()]).toEqual([
+    503,
+    "stuck: the source loop of stack shop",
+  ]);
+});

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
-import { openStack, type Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
@@ -16,7 +17,7 @@ import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
 /** The stack `shop` of the real agent code with everything outside of it in memory. */
 export interface FakeStack {
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly cluster: FakeCluster;
   readonly source: FakeSource;
   readonly ledger: FakeLedger;
@@ -44,7 +45,7 @@ export function openFakeStack(
     /** Another stack of the config, by name, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The stacks that are open. */
-    readonly family?: Map<string, Stack>;
+    readonly family?: StackRegistry;
   } = {},
 ): FakeStack {
   const { cluster, source, ledger, clock, forge } = written.like ?? openOutside();
@@ -70,11 +71,11 @@ export function openFakeStack(
     },
     version: "0.0.0-test",
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
-    family: written.family ?? new Map<string, Stack>(),
+
     openRenderers: () => written.renderers ?? PLAIN_RENDERERS,
     openSibling: () => written.sibling?.source ?? source,
   });
-  const stack = openStack(setup);
+  const stack = new Reconciler(setup, written.family ?? new StackRegistry());
   return { stack, cluster, source, ledger, external, forge, clock, warnings, infos };
 }
 
@@ -125,6 +126,7 @@ function configOf(
 }
 
 const NO_METRICS = {
+  passStarted: () => undefined,
   passEnded: () => undefined,
   written: () => undefined,
   driftFound: () => undefined,

@@ -1,6 +1,3 @@
-import { offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { found, offered } from "../documents/offer-builder.ts";
@@ -26,15 +23,15 @@ export async function openOffering(...keys: readonly string[]): Promise<FakeStac
   const world = openFakeStack({ config: [...OFFERING, ...keys.map((key) => `    ${key}`)] });
   world.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(world);
-  await settleOffer(world.stack);
+  await world.stack.pullRequests.settle();
   world.forge.changes.splice(0);
   return world;
 }
 
 /** Asks the repository, then exactly one pass. */
 export async function pass({ stack }: FakeStack): Promise<void> {
-  await refreshTip(stack);
-  await runPass(stack, { isPreview: false });
+  await stack.source.fetch();
+  await stack.pass();
 }
 
 /** A person's change of `/data/x` to this, which was taken back, and the delivery that it begins. */
@@ -48,19 +45,19 @@ export async function revertAll(
   drifts: readonly OfferedDrift[],
 ): Promise<void> {
   const reverted = drifts.map((drift) => found(drift, "reverted"));
-  offerDrift(stack, { found: reverted, judged: new Set() });
-  await settleOffer(stack);
+  stack.pullRequests.publish({ found: reverted, judged: new Set() });
+  await stack.pullRequests.settle();
 }
 
 /** What the agent is after a restart: the outside is as it was left. */
 export async function startAnew(world: FakeStack): Promise<FakeStack> {
   const { stack } = world;
-  for (const desk of [stack.offerDesk, stack.desk, stack.commitDesk]) desk.stopTimer();
-  stack.stopStatusTimer();
+  for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder])
+    part.stop();
   world.forge.onRequest = () => undefined;
   const again = openFakeStack({ config: OFFERING, like: world });
   await pass(again);
-  await settleOffer(again.stack);
+  await again.stack.pullRequests.settle();
   return again;
 }
 
@@ -69,9 +66,9 @@ export async function look(
   { stack }: FakeStack,
   ...drifts: readonly OfferedDrift[]
 ): Promise<void> {
-  offerDrift(stack, {
+  stack.pullRequests.publish({
     found: drifts.map((drift) => found(drift, "observed")),
     judged: new Set<string>([objectKey(offered("x").id)]),
   });
-  await settleOffer(stack);
+  await stack.pullRequests.settle();
 }

@@ -35,9 +35,8 @@ export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Ru
     lease,
     onStatus: (status) => {
       statuses.push(status);
-    },
-    onHolder: (holder) => {
-      holders.push(holder ?? "none");
+      const holder = stack.elector.otherHolder ?? "none";
+      if (holder !== (holders.at(-1) ?? "none")) holders.push(holder);
     },
   });
   async function stop(): Promise<void> {

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import type { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 
@@ -11,7 +11,7 @@ import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 export interface StackFamily {
   readonly names: readonly [string, string];
   readonly repositories: ReadonlyMap<string, string>;
-  readonly open: Map<string, Stack>;
+  readonly open: StackRegistry;
   /** Commits to the repository of the second one. */
   readonly commitSecond: (files: Files) => Promise<string>;
 }
@@ -27,7 +27,7 @@ export async function makeFamily(): Promise<StackFamily> {
   return {
     names,
     repositories: new Map([[names[1], repository]]),
-    open: new Map(),
+    open: new StackRegistry(),
     commitSecond: async (files) => commitFiles(repository, { files }),
   };
 }

@@ -1,4 +1,3 @@
-import { settleReport } from "../../../src/agent/publish/reports.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { checkSchema } from "../documents/check-schema.ts";
 import type { TestStack } from "../stack/test-stack.ts";
@@ -19,7 +18,7 @@ export interface ReadLedger {
 
 /** The ledger, once all that the stack has to say now is said. */
 export async function readLedger(stack: TestStack): Promise<ReadLedger> {
-  await settleReport(stack.stack);
+  await stack.stack.reports.settle();
   return readBranch(stack.repository, stack.name);
 }
 

@@ -1,5 +1,3 @@
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
 
@@ -45,8 +43,8 @@ export function serveBoats({ cluster }: FakeStack): void {
 export async function passes(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
     await fake.clock.pass(10_000);
-    await refreshTip(fake.stack);
-    await runPass(fake.stack, { isPreview: false });
+    await fake.stack.source.fetch();
+    await fake.stack.pass();
   }
 }
 
@@ -73,7 +71,7 @@ export function deletes({ cluster }: FakeStack): readonly string[] {
 
 /** What the parent names. */
 export function kinds({ stack }: FakeStack): readonly string[] {
-  return stack.parent?.content.scope.kinds ?? [];
+  return stack.state.current?.content.scope.kinds ?? [];
 }
 
 /** What became of each orphan, in words. */

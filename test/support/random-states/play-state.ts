@@ -6,9 +6,8 @@ import { cronSchedule } from "../../../src/adapters/clock/cron-schedule.ts";
 import { suspendStack } from "../../../src/agent/operations/controls.ts";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { syncStack } from "../../../src/agent/operations/sync.ts";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { closeStack, type Stack } from "../../../src/agent/reconcile/reconciler.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { isJsonObject, type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
@@ -130,12 +129,12 @@ async function live({ stack }: Agent, state: DrawnState): Promise<void> {
   if (await runElastic(state)) await pass(stack, state);
 }
 
-async function pass(stack: Stack, state: DrawnState): Promise<void> {
+async function pass(stack: Reconciler, state: DrawnState): Promise<void> {
   for (let made = 0; made < state.passesMax; made += 1) {
-    await refreshTip(stack);
-    const { looksAgain } = await runPass(stack, { isPreview: false });
+    await stack.source.fetch();
+    const { requeues } = await stack.pass();
     await untilAtRest(state);
-    if (!looksAgain) return;
+    if (!requeues) return;
   }
 }
 
@@ -221,7 +220,7 @@ function isWithin({ namespace, resource, name }: AuditEntry, own: string): boole
 }
 
 interface Agent {
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly lease: LeasePort;
 }
 
@@ -238,14 +237,14 @@ async function withAgent<Result>(
     clock: realClock,
     kubeconfig: place.user.kubeconfig,
     siblings: new Map(),
-    family: new Map<string, Stack>(),
+    family: new StackRegistry(),
     wrapCluster: (cluster) => cluster,
     log: SILENT_LOG,
   });
   try {
     return await act({ stack, lease });
   } finally {
-    await closeStack(stack);
+    await stack.close();
     await stack.setup.ports.cluster.close();
   }
 }

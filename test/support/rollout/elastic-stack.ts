@@ -63,7 +63,7 @@ export function viewElasticStack(stack: TestStack): ElasticStack {
     return elasticTarget(tier, stack.namespace, NAMES[tier]);
   }
   function isApplied(tier: Tier): boolean {
-    return stack.object(idOf(tier))?.appliedRevision === stack.stack.tip;
+    return stack.object(idOf(tier))?.appliedRevision === stack.stack.source.tip;
   }
   function kibanaHeld(): string {
     return blockersOf(stack, idOf("Kibana")).join("; ");

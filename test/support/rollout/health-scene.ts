@@ -1,9 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { onTestFinished } from "vitest";
-import { answerQuestions } from "../../../src/agent/planning/cluster-queries.ts";
+import { queryCluster } from "../../../src/agent/planning/cluster-queries.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
-import { objectKey } from "../../../src/core/object/object-id.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
@@ -106,9 +105,8 @@ export async function openScene(): Promise<HealthScene> {
 /** As the agent asks it before it opens a gate. */
 async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> {
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-  const options = { cluster, clock: SYSTEM_CLOCK, concurrency: 4 };
-  const { readings } = await answerQuestions([{ ask: "rollout", ref }], options);
-  const reading = readings.get(objectKey(ref.id));
+  const answer = await queryCluster({ ask: "rollout", ref }, { cluster, clock: SYSTEM_CLOCK });
+  const reading = answer.ask === "object" ? answer.reading : undefined;
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
 }
 

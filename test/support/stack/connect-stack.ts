@@ -8,8 +8,9 @@ import { chooseCommitter } from "../../../src/adapters/git/signing/commit-signer
 import { openSource } from "../../../src/adapters/git/source.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
-import { openStack, type Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
+import type { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
@@ -45,14 +46,14 @@ export interface StackConnection {
   /** Other stacks of the same config, by name, each with its repository. */
   readonly siblings: ReadonlyMap<string, WrittenSource>;
   /** The stacks of the agent that are open. */
-  readonly family: Map<string, Stack>;
+  readonly family: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
 }
 
 /** Joins the real agent code to a real server and a real repository, as `main.ts` does; knows no test runner. */
 export function connectStack(to: StackConnection): {
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly lease: LeasePort;
 } {
   const text = [
@@ -96,7 +97,7 @@ export function connectStack(to: StackConnection): {
   };
   const commits = chooseCommitter(config, stackConfig, to.folder);
   const { branch } = stackConfig.reports;
-  const stack = openStack(
+  const stack = new Reconciler(
     makeSetup(config, stackConfig, {
       ports: {
         cluster: to.wrapCluster(cluster),
@@ -107,6 +108,7 @@ export function connectStack(to: StackConnection): {
         clock: to.clock,
         log: to.log,
         metrics: {
+          passStarted: () => undefined,
           passEnded: () => undefined,
           written: () => undefined,
           driftFound: () => undefined,
@@ -118,7 +120,6 @@ export function connectStack(to: StackConnection): {
       },
       version: "0.0.0-test",
       sha256: (value) => createHash("sha256").update(value).digest("base64url"),
-      family: to.family,
       openRenderers: (each) =>
         openRenderers(each, surroundings, {
           // A getter, so that only tests that render need the programs.
@@ -129,6 +130,7 @@ export function connectStack(to: StackConnection): {
       openSibling: ({ name, source }) =>
         openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
     }),
+    to.family,
   );
   return { stack, lease };
 }

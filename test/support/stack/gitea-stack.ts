@@ -2,9 +2,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { settleCommits } from "../../../src/agent/publish/commit-statuses.ts";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { settleReport } from "../../../src/agent/publish/reports.ts";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import {
   isJsonList,
@@ -120,9 +117,9 @@ function viewStack(
 
 /** Waits until ledger and forge have all that there is to say now. */
 export async function settle({ stack }: TestStack): Promise<void> {
-  await settleReport(stack);
-  await settleOffer(stack);
-  await settleCommits(stack);
+  await stack.reports.settle();
+  await stack.pullRequests.settle();
+  await stack.commitStatuses.settle();
 }
 
 function shownOf(pull: JsonObject): ShownPullRequest {

@@ -18,9 +18,7 @@ const KINDS: ReadonlySet<string> = new Set([
  * waiting: tests judge by what the server stores.
  */
 export async function hasCaughtUp({ stack }: TestStack): Promise<boolean> {
-  const followings = [...stack.view.followings.values()].filter(({ selection }) =>
-    KINDS.has(selection.kind),
-  );
+  const followings = stack.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
   const all = await Promise.all(followings.map(async (each) => isEqualToStored(each)));
   return all.every(Boolean);
 }

@@ -7,9 +7,8 @@ import { cronSchedule } from "../../../src/adapters/clock/cron-schedule.ts";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { syncStack } from "../../../src/agent/operations/sync.ts";
 import { runStack } from "../../../src/agent/reconcile/loop.ts";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { closeStack, type Stack } from "../../../src/agent/reconcile/reconciler.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import type { ObjectStatus, StackStatus } from "../../../src/core/documents/status-document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
@@ -51,7 +50,7 @@ export interface TestStackOptions {
   readonly family?: {
     readonly names: readonly string[];
     readonly repositories?: ReadonlyMap<string, string>;
-    readonly open: Map<string, Stack>;
+    readonly open: StackRegistry;
   };
   /** Stands between the agent and the cluster, to let something happen at an exact moment. */
   readonly wrapCluster?: (cluster: ClusterPort) => ClusterPort;
@@ -65,7 +64,7 @@ export interface TestStack {
   readonly repository: string;
   readonly source: WrittenSource;
   readonly user: TestUser;
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly lease: LeasePort;
   /** Every line that was logged, as JSON. */
   readonly logged: readonly string[];
@@ -98,7 +97,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     config: options.config ?? [],
     renamedFrom: options.renamedFrom ?? [],
     siblings: siblingsOf(options.family, place),
-    family: options.family?.open ?? new Map<string, Stack>(),
+    family: options.family?.open ?? new StackRegistry(),
     wrapCluster: options.wrapCluster ?? ((cluster) => cluster),
     log: recordingLog(logged),
   });
@@ -111,7 +110,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   const { whenDone = onTestFinished } = options;
   whenDone(async () => {
     await stop();
-    await closeStack(stack);
+    await stack.close();
     await stack.setup.ports.cluster.close();
     await rm(folder, { recursive: true, force: true });
   });
@@ -122,13 +121,13 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     logged,
     commit: async (files, message = "change") => commitFiles(repository, { files, message }),
     async pass() {
-      await refreshTip(stack);
-      return (await runPass(stack, { isPreview: false })).status;
+      await stack.source.fetch();
+      return (await stack.pass()).status;
     },
     preview: async () => previewStack(stack),
     async sync(timeoutMs = 30_000) {
       // Like a sync in a process of its own: no pass at the tip of an earlier one.
-      await refreshTip(stack);
+      await stack.source.fetch();
       return syncStack(stack, {
         signal: new AbortController().signal,
         schedule: cronSchedule,

@@ -13,7 +13,7 @@ export async function untilSeen(stack: TestStack, ...targets: readonly Target[])
     const stored = await admin().get(target);
     const wanted = BigInt(resourceVersionOf(stored));
     await eventually(`the watch brings ${target.kind} ${target.name}`, () =>
-      [...stack.stack.view.followings.values()].some((following) =>
+      stack.stack.cache.watches.all.some((following) =>
         [...following.state().objects.values()].some(
           (seen) => uidOf(seen) === uidOf(stored) && BigInt(resourceVersionOf(seen)) >= wanted,
         ),

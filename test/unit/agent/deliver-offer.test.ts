@@ -1,6 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
 import { readOffers } from "../../../src/core/offer/storage.ts";
 import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
@@ -29,7 +27,7 @@ describe("the pull request of a stack", () => {
     }
     expect(world.forge.changes).toHaveLength(2);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes.slice(2)).toEqual([
       "push a.yaml",
       "update 1: Adopt 1 change made in demo into stack shop",
@@ -42,9 +40,9 @@ describe("the pull request of a stack", () => {
     await look(world, offered("x"));
     await look(world);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes.slice(2)).toEqual(["close 1", "comment 1"]);
-    expect(world.stack.offerDesk.pullRequest).toBeUndefined();
+    expect(world.stack.pullRequests.proposal.pullRequest).toBeUndefined();
     await world.clock.pass(EVERY_MS);
     await look(world, offered("x"));
     expect(world.forge.changes.slice(4)).toEqual(
@@ -57,30 +55,33 @@ describe("the pull request of a stack", () => {
     await look(world, offered("x"));
     world.forge.change(1, { state: "closed" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     await look(world, offered("x"));
     await world.clock.pass(3 * EVERY_MS);
     expect(world.forge.pulls).toHaveLength(1);
     await look(world, offered("x", { live: "3" }));
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.pulls).toHaveLength(2);
   });
 
   test("closed by a person, and the agent is started anew: it is still declined", async () => {
     const world = await openOffering();
-    offerDrift(world.stack, { found: [found(offered("x"), "reverted")], judged: new Set() });
-    await settleOffer(world.stack);
+    world.stack.pullRequests.publish({
+      found: [found(offered("x"), "reverted")],
+      judged: new Set(),
+    });
+    await world.stack.pullRequests.settle();
     world.forge.change(1, { state: "closed" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     await world.clock.pass(2_000);
     await pass(world);
-    const text = world.stack.parent?.content.offers ?? "";
+    const text = world.stack.state.current?.content.offers ?? "";
     expect(readOffers(text).book).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
     const again = openFakeStack({ config: OFFERING, like: world });
     await pass(again);
-    expect(again.stack.offerDesk.book).toMatchObject([{ isDeclined: true }]);
+    expect(again.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
   });
 
   test("merged: Git has it, nothing is offered and nothing is closed", async () => {
@@ -91,9 +92,9 @@ describe("the pull request of a stack", () => {
     await pass(world);
     await look(world);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes).toHaveLength(2);
-    expect(world.stack.offerDesk.book).toEqual([]);
+    expect(world.stack.pullRequests.proposal.book).toEqual([]);
   });
 
   test("a commit sets the path to something else: the offer is over", async () => {
@@ -102,7 +103,7 @@ describe("the pull request of a stack", () => {
     world.source.commit({ "a.yaml": configMapText("a", "7") });
     await pass(world);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes.slice(2)).toEqual(["close 1", "comment 1"]);
   });
 
@@ -113,7 +114,7 @@ describe("the pull request of a stack", () => {
     await pass(world);
     await look(world, offered("x"));
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.offer?.base).toBe(tip);
     expect(world.forge.changes.slice(2)).toEqual(["push a.yaml"]);
   });
@@ -124,14 +125,14 @@ describe("the pull request of a stack", () => {
       if (name !== "tip") return;
       world.forge.onRequest = () => undefined;
       world.source.commit({ "a.yaml": configMapText("a", "2") });
-      await refreshTip(world.stack);
+      await world.stack.source.fetch();
     };
     await look(world, offered("x"));
     expect(world.forge.changes).toEqual([]);
     await pass(world);
     await world.clock.pass(2_000);
-    await settleOffer(world.stack);
-    expect([world.forge.pulls, world.stack.refusals.size]).toEqual([[], 0]);
+    await world.stack.pullRequests.settle();
+    expect([world.forge.pulls, world.stack.errors.list().length]).toEqual([[], 0]);
   });
 
   test.each(["WIP: ", "[WIP] ", "Draft: "])(
@@ -143,7 +144,7 @@ describe("the pull request of a stack", () => {
       await world.clock.pass(EVERY_MS);
       await look(world, offered("x"), offered("y", { path: "/data/y", class: "added", live: "5" }));
       await world.clock.pass(EVERY_MS);
-      await settleOffer(world.stack);
+      await world.stack.pullRequests.settle();
       expect(world.forge.pulls.map(({ title }) => title)).toEqual([
         `${mark}Adopt 2 changes made in demo into stack shop`,
       ]);
@@ -154,9 +155,9 @@ describe("the pull request of a stack", () => {
     const world = await openOffering();
     await look(world, offered("x"));
     world.forge.change(1, { state: "closed" });
-    askForge(world.stack);
+    world.stack.pullRequests.refresh();
     await look(world, offered("x"));
-    expect(world.stack.offerDesk.book).toMatchObject([{ isDeclined: true }]);
+    expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
   });
 
   test("a tip that is refused, and is then taken back: what came meanwhile is offered", async () => {
@@ -167,7 +168,7 @@ describe("the pull request of a stack", () => {
     await look(world, offered("x"));
     expect(world.forge.pulls).toHaveLength(0);
     world.source.tip = good;
-    await refreshTip(world.stack);
+    await world.stack.source.fetch();
     await look(world, offered("x"));
     expect(world.forge.pulls).toHaveLength(1);
   });
@@ -177,14 +178,14 @@ describe("the pull request of a stack", () => {
     world.forge.onRequest = (name) => {
       if (name !== "create") return;
       world.forge.onRequest = () => undefined;
-      offerDrift(world.stack, {
+      world.stack.pullRequests.publish({
         found: [found(offered("x", { live: "3" }), "observed")],
         judged: new Set<string>([objectKey(offered("x").id)]),
       });
     };
     await look(world, offered("x"));
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.offer?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     expect(world.forge.pulls).toHaveLength(1);
   });

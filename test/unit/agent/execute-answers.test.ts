@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
-import { executeAnswers, type StepOutcome } from "../../../src/agent/apply/steps.ts";
+import { executeAnswers, type Outcome } from "../../../src/agent/apply/steps.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { annotationOf } from "../../../src/core/object/live-object.ts";
+import { objectKey } from "../../../src/core/object/object-id.ts";
 import { FakeCluster } from "../../support/agent/fake-cluster.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { manifest } from "../../support/plan/graph-builders.ts";
@@ -18,7 +19,7 @@ function asking(): JsonObject {
 }
 
 interface Setting {
-  readonly outcome?: (live: JsonObject) => StepOutcome;
+  readonly outcome?: (live: JsonObject) => Outcome;
   readonly mayWrite?: boolean;
   readonly refusal?: ClusterError["code"];
 }
@@ -35,14 +36,14 @@ async function answer({ outcome, mayWrite = true, refusal }: Setting = {}): Prom
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const step = outcome === undefined ? {} : { step: writeStep(ID) };
   const plan = planOf(objectPlan(ID, { ...step, answer: { ref, live } }));
-  const writes = outcome === undefined ? [] : [outcome(live)];
+  const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
-  const done = [...(await executeAnswers(plan, writes, options)).values()];
+  const done = [...(await executeAnswers(plan.objects, writes, options)).values()];
   return [...done.map(({ kind }) => kind), ...sent].join(", ");
 }
 
-function written(live: JsonObject): StepOutcome {
-  return { kind: "written", step: writeStep(ID), object: live, writes: 1 };
+function written(live: JsonObject): Outcome {
+  return { kind: "written", object: live };
 }
 
 test.each<[string, Setting, string]>([
@@ -50,7 +51,7 @@ test.each<[string, Setting, string]>([
   ["after its step", { outcome: written }, "written, patch ConfigMap/shop/a"],
   [
     "not after a step that lost a race: it is asked again",
-    { outcome: () => ({ kind: "conflict", isHalfDone: false, step: writeStep(ID) }) },
+    { outcome: () => ({ kind: "conflict", isHalfDone: false }) },
     "",
   ],
   ["not once nothing may be written any more", { mayWrite: false }, "skipped"],
@@ -72,10 +73,10 @@ test("nothing but the annotation goes, and only of that very version", async () 
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const plan = planOf(objectPlan(ID, { answer: { ref, live } }));
   const options = { cluster, concurrency: 1, mayWrite: () => true };
-  const [done] = (await executeAnswers(plan, [], options)).values();
+  const [done] = (await executeAnswers(plan.objects, new Map(), options)).values();
   const object = done?.object ?? {};
   expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
   expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
-  const [again] = (await executeAnswers(plan, [], options)).values();
+  const [again] = (await executeAnswers(plan.objects, new Map(), options)).values();
   expect(again?.kind).toBe("conflict");
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { executePlan, type StepOutcome } from "../../../src/agent/apply/steps.ts";
-import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
+import { countWrites, executeSteps, type Outcome } from "../../../src/agent/apply/steps.ts";
+import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
@@ -10,7 +10,7 @@ import { editObject } from "../../support/agent/server-side-apply.ts";
 import { decide } from "../../support/plan/decide.ts";
 import { manifest, yaml } from "../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, lookOf, NEW } from "../../support/plan/look-builder.ts";
-import { objectPlan, planOf, writeStep } from "../../support/plan/plan-builder.ts";
+import { writeStep } from "../../support/plan/plan-builder.ts";
 
 /** A create of a ConfigMap after others. */
 function create(name: string, ...after: readonly string[]): WriteStep {
@@ -31,20 +31,20 @@ async function execute(
   steps: readonly WriteStep[],
   { cluster = new FakeCluster(), concurrency = 4, mayWrite = () => true }: Setting = {},
 ): Promise<readonly string[]> {
-  const plan = planOf(...steps.map((step) => objectPlan(objectKey(step.ref.id), { step })));
-  const outcomes = await executePlan(plan, { cluster, concurrency, mayWrite });
-  return outcomes.map(brief);
+  const outcomes = await executeSteps(steps, { cluster, concurrency, mayWrite });
+  return steps.map((step) => brief(step, outcomes.get(objectKey(step.ref.id))));
 }
 
 /** `a written`, `b refused forbidden`, `c written in 2`. */
-function brief(outcome: StepOutcome): string {
-  const { name } = outcome.step.ref.id;
+function brief(step: WriteStep, outcome: Outcome | undefined): string {
+  if (outcome === undefined) return "no outcome";
+  const { name } = step.ref.id;
   const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;
   const half = isHalfDone ? ", half done" : "";
   if (outcome.kind === "refused") return `${name} refused ${outcome.refusal.code}${half}`;
   if (outcome.kind === "conflict") return `${name} conflict${half}`;
-  const isTwo = outcome.kind === "written" && outcome.writes > 1;
-  return `${name} ${outcome.kind}${isTwo ? ` in ${outcome.writes}` : ""}`;
+  const isTwo = outcome.kind === "written" && countWrites(step, outcome) > 1;
+  return `${name} ${outcome.kind}${isTwo ? ` in ${countWrites(step, outcome)}` : ""}`;
 }
 
 /** Refuses the requests of that line. */
@@ -56,7 +56,7 @@ function refusing(line: string, code: ConstructorParameters<typeof ClusterError>
   return cluster;
 }
 
-describe("executePlan, order", () => {
+describe("executeSteps, order", () => {
   test("a step begins when those that it comes after are written, whatever the concurrency", async () => {
     const cluster = new FakeCluster();
     const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
@@ -72,10 +72,10 @@ describe("executePlan, order", () => {
 
   test("independent steps do not wait for each other", async () => {
     const cluster = new FakeCluster();
-    const gate = createWakeUp();
+    const gate = new Trigger();
     cluster.onRequest = async (line) => {
       if (line.endsWith("/a")) await gate.wait();
-      if (line.endsWith("/c")) gate.ring();
+      if (line.endsWith("/c")) gate.fire();
     };
     expect(await execute([create("a"), create("b", "a"), create("c")], { cluster })).toEqual([
       "a written",
@@ -109,7 +109,7 @@ describe("executePlan, order", () => {
   });
 });
 
-describe("executePlan, what is refused", () => {
+describe("executeSteps, what is refused", () => {
   const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
 
   test.each([
@@ -131,7 +131,7 @@ describe("executePlan, what is refused", () => {
   });
 });
 
-describe("executePlan, the right to write", () => {
+describe("executeSteps, the right to write", () => {
   test("none: nothing is begun", async () => {
     const cluster = new FakeCluster();
     const outcomes = await execute([create("a"), create("b")], { cluster, mayWrite: () => false });
@@ -146,7 +146,7 @@ describe("executePlan, the right to write", () => {
   });
 });
 
-describe("executePlan, writes on what is there", () => {
+describe("executeSteps, writes on what is there", () => {
   const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
   const live = appliedAt(a, NEW);
 

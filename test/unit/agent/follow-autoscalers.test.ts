@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { readAutoscalers, selectAutoscalers } from "../../../src/agent/cache/autoscalers.ts";
-import { followSelections } from "../../../src/agent/cache/watches.ts";
+import { Autoscalers } from "../../../src/agent/cache/autoscalers.ts";
+import { indexRevision } from "../../../src/agent/cache/revision-index.ts";
 import { kindKey } from "../../../src/core/object/object-id.ts";
 import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { manifest, yaml } from "../../support/plan/graph-builders.ts";
@@ -22,6 +22,7 @@ metadata:
 `);
 
 interface Scene extends FakeStack {
+  readonly autoscalers: Autoscalers;
   /** Kinds whose being served was asked for. */
   readonly asked: readonly string[];
   /** Selects and follows, as a pass does. */
@@ -38,12 +39,14 @@ function openScene(): Scene {
     return find(kind);
   };
   cluster.notServed.add(KEDA);
+  const autoscalers = new Autoscalers(cluster, stack.cache.watches);
   return {
     ...fake,
+    autoscalers,
     asked,
     async look(...manifests) {
-      const selections = await selectAutoscalers(stack, desiredOf(manifests));
-      followSelections(stack.view, selections, cluster);
+      const selections = await autoscalers.select(indexRevision(desiredOf(manifests), stack.setup));
+      stack.cache.watches.set(selections);
       return selections.map(({ apiVersion, kind, namespace }) =>
         [apiVersion, kind, namespace].join(" "),
       );
@@ -53,7 +56,7 @@ function openScene(): Scene {
 
 const HPA_LINE = "autoscaling/v1 HorizontalPodAutoscaler shop";
 
-describe("selectAutoscalers", () => {
+describe("Autoscalers", () => {
   test("autoscalers of the workloads' namespaces are followed; what is not served is asked for once", async () => {
     const scene = openScene();
     const boat = manifest("Boat.sea.example/port/b", { spec: "{replicas: 2}" });
@@ -85,7 +88,7 @@ describe("selectAutoscalers", () => {
     const scene = openScene();
     scene.cluster.unlistable.add(HPA);
     await scene.look(WEB);
-    const { live, unlisted } = readAutoscalers(scene.stack);
+    const { live, unlisted } = scene.autoscalers.read();
     expect([live, [...unlisted.keys()]]).toEqual([[], ["shop"]]);
   });
 });

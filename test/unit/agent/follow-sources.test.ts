@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { readSources, selectSources } from "../../../src/agent/cache/references.ts";
+import { References } from "../../../src/agent/cache/references.ts";
+import { indexRevision } from "../../../src/agent/cache/revision-index.ts";
 import { describeUnseenSources } from "../../../src/core/restart/source-report.ts";
 import { openFakeStack } from "../../support/agent/fake-stack.ts";
 import { manifest } from "../../support/plan/graph-builders.ts";
@@ -35,9 +36,11 @@ test.each([
   ({ count, named, told }) => {
     const { stack, warnings } = openFakeStack();
     const desired = askers(count);
-    const followed = selectSources(stack, desired).filter(({ name }) => name !== "");
+    const references = new References(stack.setup, stack.cache.watches);
+    references.select(indexRevision(desired, stack.setup));
+    const followed = references.selections.filter(({ name }) => name !== "");
     expect(followed).toHaveLength(named);
-    const lints = describeUnseenSources(readSources(stack, desired, NO_KEYS));
+    const lints = describeUnseenSources(references.view(NO_KEYS));
     expect(
       lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
     ).toEqual(told);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type HookDesk, openHookDesk } from "../../../src/agent/reconcile/webhooks.ts";
+import { WebhookRouter } from "../../../src/agent/reconcile/webhooks.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../support/agent/run-fake-stack.ts";
 import { settle } from "../../support/time/fake-clock.ts";
@@ -15,11 +15,11 @@ const PULL_REQUEST = [
 /** A stack at rest whose hooks ring. */
 async function openRung(
   config: readonly string[] = [],
-): Promise<FakeStack & { readonly desk: HookDesk }> {
+): Promise<FakeStack & { readonly desk: WebhookRouter }> {
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
-  const desk = openHookDesk();
-  desk.enter(fake.stack);
+  const desk = new WebhookRouter();
+  desk.add(fake.stack);
   runFakeStack(fake);
   await fake.clock.pass(10_000);
   fake.source.requests.length = 0;
@@ -35,22 +35,22 @@ describe("a hook", () => {
     ["what is no URL", ["team/stack"], 1],
   ])("that names %s: %s -> %s look", async (_, named, count) => {
     const { desk, source } = await openRung();
-    expect(desk.ring(named)).toBe(count);
+    expect(desk.trigger(named)).toBe(count);
     await settle();
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
 
   test("of a stack that has ended finds nobody", async () => {
     const { stack } = openFakeStack();
-    const desk = openHookDesk();
-    desk.enter(stack)();
-    expect(desk.ring([])).toBe(0);
+    const desk = new WebhookRouter();
+    desk.add(stack)();
+    expect(desk.trigger([])).toBe(0);
   });
 
   test("that is sent again and again has the repository asked four times a second, and at last", async () => {
     const { desk, source, clock } = await openRung();
     for (let count = 0; count < 200; count += 1) {
-      desk.ring([URL]);
+      desk.trigger([URL]);
       await clock.pass(5);
     }
     await clock.pass(10_000);
@@ -64,9 +64,9 @@ describe("a hook", () => {
       new Promise((resolve) => {
         waiting.push(resolve);
       });
-    desk.ring([URL]);
+    desk.trigger([URL]);
     await clock.pass(1_000);
-    desk.ring([URL]);
+    desk.trigger([URL]);
     await clock.pass(1_000);
     expect(source.requests).toEqual(["tip"]);
     waiting[0]?.();
@@ -83,7 +83,7 @@ describe("a hook", () => {
       if (name === "find") asked.push(clock.now() - began);
     };
     for (let count = 0; count < 50; count += 1) {
-      desk.ring([URL]);
+      desk.trigger([URL]);
       await clock.pass(200);
     }
     await clock.pass(60_000);

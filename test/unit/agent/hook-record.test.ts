@@ -1,6 +1,4 @@
 import { expect, it } from "vitest";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { explainOrphan } from "../../../src/core/messages/outcomes.ts";
 import { type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../support/manifests/hook-manifests.ts";
@@ -28,8 +26,8 @@ function finishJobs({ cluster }: FakeStack, events: string[]): void {
 /** One pass. A killed agent is replaced by one that knows only what the cluster holds. */
 async function passOrRestart(world: FakeStack): Promise<FakeStack> {
   try {
-    await refreshTip(world.stack);
-    await runPass(world.stack, { isPreview: false });
+    await world.stack.source.fetch();
+    await world.stack.pass();
     return world;
   } catch (error) {
     if (error !== KILLED) throw error;

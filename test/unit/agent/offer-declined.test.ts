@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { renderStatus } from "../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { statusDocumentSchema } from "../../../src/core/documents/published-schemas.ts";
@@ -19,7 +18,7 @@ async function openDeclined(): Promise<FakeStack> {
 async function answer(world: FakeStack, state: "open" | "closed"): Promise<void> {
   world.forge.change(1, { state });
   await world.clock.pass(EVERY_MS);
-  await settleOffer(world.stack);
+  await world.stack.pullRequests.settle();
   await pass(world);
 }
 
@@ -36,7 +35,9 @@ describe("what a person declined", () => {
     const { stack } = await openDeclined();
     const until = "1970-01-08T00:16:40.000Z";
     expect(stack.status.declined).toEqual([{ ...DECLINED, live: "2", until }]);
-    const parsed = statusDocumentSchema.parse(JSON.parse(stack.parent?.content.status ?? ""));
+    const parsed = statusDocumentSchema.parse(
+      JSON.parse(stack.state.current?.content.status ?? ""),
+    );
     expect(parsed.stacks[0]?.declined).toEqual(stack.status.declined);
     expect(renderStatus({ stacks: [stack.status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
       `  declined: ConfigMap/shop/a: data.x ("2" by kubectl-edit) was declined in pull request 1: it is proposed again if the pull request is reopened, or the value changes, or the same change is made after ${until}\n`,

@@ -1,6 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { seedStack } from "../../../src/agent/reconcile/reconciler.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
@@ -77,12 +75,14 @@ describe("opened, and nobody heard of it", () => {
     world.forge.change(1, { state: "closed" });
     const again = await goOn(world);
     await again.clock.pass(EVERY_MS);
-    await settleOffer(again.stack);
-    expect(again.stack.offerDesk.book).toMatchObject([{ pullRequest: 1, isDeclined: true }]);
+    await again.stack.pullRequests.settle();
+    expect(again.stack.pullRequests.proposal.book).toMatchObject([
+      { pullRequest: 1, isDeclined: true },
+    ]);
     expect(again.forge.pulls).toHaveLength(1);
     await revert(again, "3");
     await again.clock.pass(EVERY_MS);
-    await settleOffer(again.stack);
+    await again.stack.pullRequests.settle();
     expect(again.forge.pulls).toHaveLength(2);
   });
 
@@ -91,7 +91,7 @@ describe("opened, and nobody heard of it", () => {
     await revert(world, "2");
     world.forge.change(1, { state: "closed" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     world.forge.onRequest = (name) => {
       if (name === "create") throw new ForgeError("unreachable", "killed");
     };
@@ -99,7 +99,9 @@ describe("opened, and nobody heard of it", () => {
     // Forges show the branch's tip also for one that was closed before.
     world.forge.change(1, { headCommit: world.forge.offer?.commit ?? "" });
     const again = await startAnew(world);
-    expect(again.stack.offerDesk.book).toMatchObject([{ pullRequest: 2, isDeclined: false }]);
+    expect(again.stack.pullRequests.proposal.book).toMatchObject([
+      { pullRequest: 2, isDeclined: false },
+    ]);
     expect(again.forge.pulls.map(({ state }) => state)).toEqual(["closed", "open"]);
   });
 });
@@ -112,12 +114,12 @@ test("killed after our own close: what comes back is not taken for declined", as
   };
   await look(world);
   await world.clock.pass(EVERY_MS);
-  await settleOffer(world.stack);
+  await world.stack.pullRequests.settle();
   expect(world.forge.changes.at(-1)).toBe("close 1");
-  world.stack.offerDesk.stopTimer();
+  world.stack.pullRequests.stop();
   world.forge.onRequest = () => undefined;
   const again = openFakeStack({ config: OFFERING, like: world });
-  await seedStack(again.stack);
+  await again.stack.restore();
   await look(again, offered("x"));
-  expect(again.stack.offerDesk.book).toMatchObject([{ isDeclined: false }]);
+  expect(again.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: false }]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import { NO_NOTES } from "../../../src/core/offer/offer.ts";
+import { renderOffers } from "../../../src/core/offer/storage.ts";
 import type { FakeStack } from "../../support/agent/fake-stack.ts";
 import {
   EVERY_MS,
@@ -28,13 +28,13 @@ async function openUnlabelled(): Promise<FakeStack> {
 test("labels that were refused: the status says so and names the pull request, and they are set once they may be", async () => {
   const world = await openUnlabelled();
   await pass(world);
-  expect(world.stack.refusals.get("forge")?.message).toMatch(/may not label pull request 1$/);
-  expect(world.stack.offerDesk.pullRequest?.number).toBe(1);
+  expect(world.stack.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
+  expect(world.stack.pullRequests.proposal.pullRequest?.number).toBe(1);
   world.forge.onRequest = () => undefined;
   await world.clock.pass(EVERY_MS);
-  await settleOffer(world.stack);
+  await world.stack.pullRequests.settle();
   expect(world.forge.labels).toEqual(["drift"]);
-  expect(world.stack.refusals.has("forge")).toBe(false);
+  expect(world.stack.errors.has("forge")).toBe(false);
 });
 
 test("labels that are refused for long: the pull request changes at its pace all the same", async () => {
@@ -42,7 +42,7 @@ test("labels that are refused for long: the pull request changes at its pace all
   for (let live = 3; live < 20; live += 1) {
     await look(world, offered("x", { live: String(live) }));
     await world.clock.pass(RETRY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
   }
   const pushes = world.forge.changes.filter((each) => each.startsWith("push"));
   expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / EVERY_MS));
@@ -62,7 +62,9 @@ test("nothing is known of it any more: a person may have taken the labels off, s
   const world = await openOffering();
   await revert(world, "2");
   world.forge.labels.splice(0);
-  world.stack.offerDesk.notes = NO_NOTES;
+  world.stack.pullRequests.restore(
+    renderOffers({ ...world.stack.pullRequests.proposal, notes: NO_NOTES }),
+  );
   await world.clock.pass(2 * EVERY_MS);
   await revert(world, "3");
   expect(world.forge.changes.at(-1)).toMatch(/^update 1/);

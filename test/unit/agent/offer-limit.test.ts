@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { OFFERS_MAX, type OfferedDrift } from "../../../src/core/offer/offer.ts";
 import type { FakeStack } from "../../support/agent/fake-stack.ts";
 import {
@@ -45,7 +44,7 @@ describe("more than one pull request offers", () => {
   test("what cannot be adopted takes no place: older ones that can are offered", async () => {
     const world = await openFull(2);
     await look(world, ...driftsOf("a", 2), ...driftsOf("b", 150));
-    expect(world.stack.offerDesk.pullRequest).toMatchObject({ offered: 2 });
+    expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: 2 });
     expect([...(world.forge.offer?.files.keys() ?? [])]).toContain("a.yaml");
     const body = world.forge.pulls[0]?.body ?? "";
     expect(body).toContain("Not included: 150 more differences");
@@ -55,7 +54,7 @@ describe("more than one pull request offers", () => {
   test("the newest of those that can be adopted are, and the pull request says that there are more", async () => {
     const world = await openFull(OFFERS_MAX + 5);
     await look(world, ...driftsOf("b", 1), ...driftsOf("a", OFFERS_MAX + 5));
-    expect(world.stack.offerDesk.pullRequest).toMatchObject({ offered: OFFERS_MAX });
+    expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: OFFERS_MAX });
     const text = world.forge.offer?.files.get("a.yaml") ?? "";
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
@@ -67,19 +66,19 @@ describe("more than one pull request offers", () => {
     const world = await openFull(OFFERS_MAX);
     const drifts = driftsOf("a", OFFERS_MAX).map((each) => ({ ...each, live: "x".repeat(1_000) }));
     await revertAll(world, drifts);
-    const { offered: count = 0 } = world.stack.offerDesk.pullRequest ?? {};
+    const { offered: count = 0 } = world.stack.pullRequests.proposal.pullRequest ?? {};
     expect(count).toBeGreaterThan(40);
     world.forge.change(1, { state: "closed" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     await pass(world);
     const again = await startAnew(world);
     await again.clock.pass(EVERY_MS);
     await revertAll(again, drifts);
-    const declined = again.stack.offerDesk.book.filter(({ isDeclined }) => isDeclined);
+    const declined = again.stack.pullRequests.proposal.book.filter(({ isDeclined }) => isDeclined);
     expect(declined).toHaveLength(count);
     // Beside them is hardly room for another one.
-    expect(again.stack.offerDesk.pullRequest?.offered ?? 0).toBeLessThan(3);
+    expect(again.stack.pullRequests.proposal.pullRequest?.offered ?? 0).toBeLessThan(3);
   });
 
   test("a full pull request: no more files are read", async () => {

@@ -1,11 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { forgetParent } from "../../../src/agent/leader/elector.ts";
-import { tellCommits } from "../../../src/agent/publish/commit-statuses.ts";
-import { askForge, offerDrift, settleOffer } from "../../../src/agent/publish/pull-requests.ts";
-import { writeParent } from "../../../src/agent/state/store.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import type { OfferedDrift } from "../../../src/core/offer/offer.ts";
 import { configMapText, type FakeStack } from "../../support/agent/fake-stack.ts";
+import { expireLease, setLeader } from "../../support/agent/leadership.ts";
 import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/agent/offer-world.ts";
 import { found, offered } from "../../support/documents/offer-builder.ts";
 
@@ -13,14 +10,14 @@ describe("the pace of pull requests", () => {
   test("hooks of our own doing: a storm makes one pull request, made anew at most once per reports.every", async () => {
     const world = await openOffering();
     for (let live = 2; live < 22; live += 1) {
-      askForge(world.stack);
+      world.stack.pullRequests.refresh();
       await look(world, offered("x", { live: String(live) }));
       await world.clock.pass(10_000);
     }
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes).toHaveLength(2);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.offer?.files.get("a.yaml")).toBe(configMapText("a", "21"));
     expect(world.forge.changes).toHaveLength(4);
   });
@@ -30,14 +27,14 @@ describe("the pace of pull requests", () => {
     async (hasHooks) => {
       const world = await openOffering();
       await comeAndGo(world, async (drifts) => {
-        if (hasHooks) askForge(world.stack);
+        if (hasHooks) world.stack.pullRequests.refresh();
         await look(world, ...drifts);
       });
       expect(world.forge.pulls.length).toBeLessThanOrEqual(10);
       await look(world, offered("x"));
       await world.clock.pass(100 * EVERY_MS);
-      await settleOffer(world.stack);
-      expect(world.stack.offerDesk.pullRequest).toMatchObject({ offered: 1 });
+      await world.stack.pullRequests.settle();
+      expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: 1 });
     },
   );
 });
@@ -47,16 +44,16 @@ test("a drift that comes and goes twenty times, and an agent that is started ane
   for (let time = 0; time < 20; time += 1) {
     await look(world, offered("x"));
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     world = await startAnew(world);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
   }
   expect(world.forge.pulls.length).toBeLessThanOrEqual(6);
   await look(world, offered("x"));
   await world.clock.pass(40 * EVERY_MS);
-  await settleOffer(world.stack);
-  expect(world.stack.offerDesk.pullRequest).toMatchObject({ offered: 1 });
+  await world.stack.pullRequests.settle();
+  expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: 1 });
 });
 
 describe("a drift that comes and goes for a day opens at most ten pull requests", () => {
@@ -66,16 +63,16 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await look(world, declined);
     world.forge.change(1, { state: "closed" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
-    expect(world.stack.offerDesk.book).toMatchObject([{ isDeclined: true }]);
+    await world.stack.pullRequests.settle();
+    expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
     await comeAndGo(world, async (drifts) => {
       await look(world, declined, ...drifts);
     });
     expect(world.forge.pulls.length).toBeLessThanOrEqual(1 + 10);
     world.forge.change(1, { state: "open" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
-    expect(world.stack.offerDesk.book).toMatchObject([{ isDeclined: false }]);
+    await world.stack.pullRequests.settle();
+    expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: false }]);
   });
 
   test("at a forge that takes no comment", async () => {
@@ -95,7 +92,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await comeAndGo(world, async (drifts) => {
       if (drifts.length > 0) {
         world.forge.refusal = new ForgeError("unreachable", "the forge is down");
-        askForge(world.stack);
+        world.stack.pullRequests.refresh();
       }
       await look(world, ...drifts);
       world.forge.refusal = undefined;
@@ -112,7 +109,7 @@ async function comeAndGo(
   for (let time = 0; time < 288; time += 1) {
     await see(time % 2 === 0 ? [offered("x")] : []);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
   }
 }
 
@@ -120,12 +117,15 @@ test("closed by a person while a change of it waits for its time: a second hook 
   const world = await openOffering();
   await look(world, offered("x"));
   const other = offered("y", { path: "/data/y", class: "added", desired: undefined });
-  askForge(world.stack);
+  world.stack.pullRequests.refresh();
   await look(world, offered("x"), other);
   world.forge.change(1, { state: "closed" });
-  askForge(world.stack);
+  world.stack.pullRequests.refresh();
   await look(world, offered("x"), other);
-  expect(world.stack.offerDesk.book).toMatchObject([{ isDeclined: true }, { isDeclined: false }]);
+  expect(world.stack.pullRequests.proposal.book).toMatchObject([
+    { isDeclined: true },
+    { isDeclined: false },
+  ]);
   expect(world.forge.pulls).toHaveLength(2);
 });
 
@@ -148,26 +148,30 @@ describe("another process holds the stack", () => {
     const world = await openOffering();
     await look(world, offered("x"));
     const { reads } = world.forge;
-    world.stack.isHolder = false;
+    expireLease(world.stack);
     await world.clock.pass(10 * EVERY_MS);
-    await settleOffer(world.stack);
-    tellCommits(world.stack);
+    await world.stack.pullRequests.settle();
+    world.stack.commitStatuses.publish();
     expect(world.forge.reads).toBe(reads);
-    world.stack.isHolder = true;
+    setLeader(world.stack, true);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.reads).toBeGreaterThan(reads);
   });
 
   test("what the other one ended meanwhile is not offered again", async () => {
     const world = await openOffering();
-    offerDrift(world.stack, { found: [found(offered("x"), "reverted")], judged: new Set() });
-    await settleOffer(world.stack);
+    world.stack.pullRequests.publish({
+      found: [found(offered("x"), "reverted")],
+      judged: new Set(),
+    });
+    await world.stack.pullRequests.settle();
     await world.clock.pass(2_000);
     await pass(world);
-    await writeParent(world.stack, () => ({ offers: "" }));
-    forgetParent(world.stack);
+    await world.stack.state.write(() => ({ offers: "" }));
+    setLeader(world.stack, false);
+    setLeader(world.stack, true);
     await pass(world);
-    expect(world.stack.offerDesk.book).toEqual([]);
+    expect(world.stack.pullRequests.proposal.book).toEqual([]);
   });
 });

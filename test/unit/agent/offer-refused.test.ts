@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { ForgeError } from "../../../src/core/base/errors.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { EVERY_MS, look, openOffering, pass, startAnew } from "../../support/agent/offer-world.ts";
@@ -16,12 +15,12 @@ describe("a forge that takes nothing", () => {
     const { reads } = world.forge;
     await look(world, offered("x"));
     expect(world.forge.reads).toBe(reads);
-    expect(world.stack.refusals.get("forge")?.code).toBe("unreachable");
+    expect(world.stack.errors.get("forge")?.code).toBe("unreachable");
     world.forge.refusal = undefined;
     await world.clock.pass(RETRY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.pulls).toHaveLength(1);
-    expect(world.stack.refusals.has("forge")).toBe(false);
+    expect(world.stack.errors.has("forge")).toBe(false);
   });
 
   test("a forge that asks for patience gets it", async () => {
@@ -42,7 +41,7 @@ describe("a forge that takes nothing", () => {
     await world.clock.pass(EVERY_MS);
     await look(world, offered("x", { live: "3" }));
     expect(world.forge.changes).toHaveLength(2);
-    expect(world.stack.refusals.get("forge")?.message).toMatch(
+    expect(world.stack.errors.get("forge")?.message).toMatch(
       /^cannot update pull request 1: branch lockstep\/demo\/shop-adopt has commits that Lockstep did not push/,
     );
   });
@@ -57,14 +56,14 @@ describe("a forge that takes nothing", () => {
     const again = await startAnew(world);
     await look(again, offered("x", { live: "3" }));
     await again.clock.pass(EVERY_MS);
-    await settleOffer(again.stack);
-    expect(again.stack.refusals.size).toBe(0);
+    await again.stack.pullRequests.settle();
+    expect(again.stack.errors.list().length).toBe(0);
     const made = again.forge.offer;
     expect(made?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     if (made !== undefined) again.forge.offer = { ...made, commit: "theirs", isOurs: false };
     await again.clock.pass(EVERY_MS);
     await look(again, offered("x", { live: "4" }));
-    expect(again.stack.refusals.get("forge")?.message).toMatch(
+    expect(again.stack.errors.get("forge")?.message).toMatch(
       /branch lockstep\S+ has commits that Lockstep did not push/,
     );
   });
@@ -78,7 +77,7 @@ describe("a forge that takes nothing", () => {
     await world.clock.pass(EVERY_MS);
     await look(world, offered("x", { live: "3" }));
     await pass(world);
-    expect(world.stack.refusals.has("forge")).toBe(true);
+    expect(world.stack.errors.has("forge")).toBe(true);
     expect(world.stack.status.pullRequest).toBeUndefined();
   });
 });

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { settleOffer } from "../../../src/agent/publish/pull-requests.ts";
 import { explainPullRequest } from "../../../src/core/messages/adoption.ts";
 import { configMapText, type FakeStack } from "../../support/agent/fake-stack.ts";
 import { EVERY_MS, look, openOffering, pass } from "../../support/agent/offer-world.ts";
@@ -13,7 +12,7 @@ async function openRetargeted(): Promise<FakeStack> {
   await look(world, offered("x"));
   world.forge.change(1, { base: "release" });
   await world.clock.pass(EVERY_MS);
-  await settleOffer(world.stack);
+  await world.stack.pullRequests.settle();
   return world;
 }
 
@@ -24,7 +23,7 @@ describe("a pull request that a person pointed at another branch", () => {
     await world.clock.pass(EVERY_MS);
     await look(world);
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.changes).toEqual(OPENED);
     await look(world, offered("x"));
     await pass(world);
@@ -40,9 +39,9 @@ describe("a pull request that a person pointed at another branch", () => {
     await look(world, offered("x", { live: "3" }));
     world.forge.change(1, { base: "main" });
     await world.clock.pass(EVERY_MS);
-    await settleOffer(world.stack);
+    await world.stack.pullRequests.settle();
     expect(world.forge.offer?.files.get("a.yaml")).toBe(configMapText("a", "3"));
-    expect(world.stack.offerDesk.pullRequest).toEqual({
+    expect(world.stack.pullRequests.proposal.pullRequest).toEqual({
       number: 1,
       url: world.forge.pulls[0]?.url,
       offered: 1,
@@ -57,12 +56,12 @@ describe("a pull request that a person pointed at another branch", () => {
       await world.clock.pass(EVERY_MS);
       await look(world, offered("x"));
       await world.clock.pass(EVERY_MS);
-      await settleOffer(world.stack);
+      await world.stack.pullRequests.settle();
       expect(world.forge.changes).toEqual(OPENED);
-      expect(world.stack.offerDesk.book).toMatchObject([{ isDeclined: true }]);
+      expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
       await look(world, offered("x", { live: "3" }));
       await world.clock.pass(EVERY_MS);
-      await settleOffer(world.stack);
+      await world.stack.pullRequests.settle();
       expect(world.forge.pulls).toMatchObject([{ state }, { state: "open", base: "main" }]);
     },
   );

@@ -1,16 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { actOnPlan } from "../../../src/agent/apply/executor.ts";
 import { confirmPrune, suspendStack } from "../../../src/agent/operations/controls.ts";
-import { decidePass } from "../../../src/agent/planning/planner-state.ts";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip, takeRevision } from "../../../src/agent/source/tracker.ts";
-import {
-  forgetEarlierParents,
-  mayWrite,
-  noticeParent,
-  readStackParent,
-  writeParent,
-} from "../../../src/agent/state/store.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
@@ -22,8 +11,15 @@ const A = { "a.yaml": configMapText("a", "1") };
 
 async function pass({ stack, clock }: FakeStack): Promise<void> {
   await clock.pass(10_000);
-  await refreshTip(stack);
-  await runPass(stack, { isPreview: false });
+  await stack.source.fetch();
+  await stack.pass();
+}
+
+async function planOnce({ stack: { source, planning } }: FakeStack) {
+  await source.fetch();
+  await source.activate();
+  if (source.active === undefined) throw new Error("no revision is active");
+  return planning.plan(source.active, { mayWrite: true, isOnlyLook: false });
 }
 
 describe("a confirmation in the parent", () => {
@@ -34,14 +30,14 @@ describe("a confirmation in the parent", () => {
     const person = openFakeStack({ like: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
     expect(await confirmPrune(person.stack, tip)).toBe(true);
-    agent.stack.parent = undefined;
+    agent.stack.state.invalidate();
     agent.source.refusal = new SourceError("unreachable", "the remote is down");
     agent.cluster.remove("ConfigMap/shop/a");
-    await runPass(agent.stack, { isPreview: false });
+    await agent.stack.pass();
     await agent.clock.pass(10_000);
-    await runPass(agent.stack, { isPreview: false });
-    agent.stack.parent = undefined;
-    expect((await readStackParent(agent.stack)).content.confirmedPrune).toBe(tip);
+    await agent.stack.pass();
+    agent.stack.state.invalidate();
+    expect((await agent.stack.state.read()).content.confirmedPrune).toBe(tip);
   });
 
   test("B11: makes an agent that has not heard of its commit ask the repository, once", async () => {
@@ -51,11 +47,11 @@ describe("a confirmation in the parent", () => {
     const person = openFakeStack({ like: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
     await confirmPrune(person.stack, tip);
-    await runPass(agent.stack, { isPreview: false });
-    expect(agent.stack.tip).toBe(tip);
+    await agent.stack.pass();
+    expect(agent.stack.source.tip).toBe(tip);
     agent.source.requests.length = 0;
-    await runPass(agent.stack, { isPreview: false });
-    await runPass(agent.stack, { isPreview: false });
+    await agent.stack.pass();
+    await agent.stack.pass();
     expect(agent.source.requests).not.toContain("tip");
   });
 
@@ -63,25 +59,25 @@ describe("a confirmation in the parent", () => {
     const fake = openFakeStack();
     fake.source.commit(A);
     await pass(fake);
-    expect(await confirmPrune(fake.stack, fake.stack.tip)).toBe(true);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
     await pass(fake);
-    expect(fake.stack.parent?.content.confirmedPrune).toBe(fake.stack.tip);
+    expect(fake.stack.state.current?.content.confirmedPrune).toBe(fake.stack.source.tip);
     fake.source.commit({ "a.yaml": configMapText("a", "2") });
     await pass(fake);
-    expect(fake.stack.parent?.content.confirmedPrune).toBe("");
+    expect(fake.stack.state.current?.content.confirmedPrune).toBe("");
   });
 
   test("B11: by its own message counts for that commit alone", async () => {
     const fake = openFakeStack();
-    fake.source.commit(A);
-    await pass(fake);
-    fake.stack.confirmedRevision = "0".repeat(40);
-    const { desired } = fake.stack;
-    if (desired === undefined) throw new Error("nothing is in force");
-    const other = await decidePass(fake.stack, desired, { isPreview: false });
-    fake.stack.confirmedRevision = desired.revision;
-    const own = await decidePass(fake.stack, desired, { isPreview: false });
-    expect([other.look.confirmedPrune, own.look.confirmedPrune]).toEqual(["", desired.revision]);
+    const confirmed = fake.source.commit(A);
+    fake.source.readCommit = async (commit) => ({
+      author: "someone",
+      message: commit === confirmed ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
+    });
+    const own = await planOnce(fake);
+    fake.source.commit({ "a.yaml": configMapText("a", "2") });
+    const other = await planOnce(fake);
+    expect([other.look.confirmedPrune, own.look.confirmedPrune]).toEqual(["", confirmed]);
   });
 });
 
@@ -89,19 +85,14 @@ describe("a parent that nobody has read", () => {
   test("a stack may not be written before it is known whether it is suspended", async () => {
     const fake = openFakeStack();
     fake.source.commit(A);
-    await refreshTip(fake.stack);
-    await takeRevision(fake.stack);
-    const { desired } = fake.stack;
-    if (desired === undefined) throw new Error("nothing is in force");
-    const { plan } = await decidePass(fake.stack, desired, { isPreview: false });
+    const { plan, index } = await planOnce(fake);
     await suspendStack(fake.stack, { reason: "look", until: "" });
     // As after the Lease changed hands in the middle of a pass.
-    fake.stack.parent = undefined;
-    fake.stack.comparedRevision = desired.revision;
-    expect(mayWrite(fake.stack)).toBe(false);
-    await actOnPlan(fake.stack, plan, desired);
+    fake.stack.state.invalidate();
+    expect(fake.stack.state.allowsWrites).toBe(false);
+    await fake.stack.executor.execute(plan, index.scope, () => true);
     expect(fake.cluster.writes()).toEqual([`apply ${PARENT}`]);
-    expect(fake.stack.parent).toBeDefined();
+    expect(fake.stack.state.current).toBeDefined();
   });
 });
 
@@ -112,18 +103,19 @@ describe("what the watch shows of the parent", () => {
     ["9007199254740993", "9007199254740993", "known"],
     ["10", "9", "seen"],
   ])("%s is newer than %s: what counts is what was %s", async (seen, known, counts) => {
-    const { stack } = openFakeStack();
-    await writeParent(stack, () => ({ revision: "known" }));
-    const live = withVersion(stack.parent?.live, known);
-    const content = (await readStackParent(stack)).content;
-    stack.parent = { live, content };
-    noticeParent(stack, { ...withVersion(live, seen), data: { revision: "seen" } });
-    expect(stack.parent?.content.revision).toBe(counts);
+    const { stack, cluster } = openFakeStack();
+    await stack.state.write(() => ({ revision: "known" }));
+    const live = withVersion(stack.state.current?.live, known);
+    cluster.read = async () => ({ kind: "present", object: live });
+    stack.state.invalidate();
+    await stack.state.read();
+    stack.state.noticeUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
+    expect(stack.state.current?.content.revision).toBe(counts);
   });
 
   test("another set's is not ours to believe", async () => {
     const { stack, cluster } = openFakeStack();
-    await writeParent(stack, () => ({ revision: "known" }));
+    await stack.state.write(() => ({ revision: "known" }));
     const live = cluster.objects.get(keyFrom(PARENT));
     const labels = { "applyset.kubernetes.io/id": "applyset-other-v1" };
     const foreign = {
@@ -131,31 +123,31 @@ describe("what the watch shows of the parent", () => {
       metadata: { ...metadataOf(live), labels, resourceVersion: "9007199254740993" },
     };
     cluster.put(foreign);
-    noticeParent(stack, foreign);
-    expect(mayWrite(stack)).toBe(false);
-    await expect(readStackParent(stack)).rejects.toMatchObject({ code: "not-ours" });
+    stack.state.noticeUpdate(foreign);
+    expect(stack.state.allowsWrites).toBe(false);
+    await expect(stack.state.read()).rejects.toMatchObject({ code: "not-ours" });
   });
 });
 
 describe("the parent of an earlier name", () => {
   test("goes, and what it says was kept", async () => {
     const fake = await rename((live) => live);
-    await forgetEarlierParents(fake.stack);
+    await fake.stack.state.deleteEarlier(() => true);
     expect(fake.cluster.writes()).toEqual([`delete ${EARLIER}`]);
-    expect(fake.stack.parent?.content.revision).toBe("c0ffee");
+    expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
   });
 
   test.each(["labels", "annotations"])("without our %s it is not ours: it stays", async (key) => {
     const fake = await rename(without(key));
-    await forgetEarlierParents(fake.stack);
+    await fake.stack.state.deleteEarlier(() => true);
     expect(fake.cluster.writes()).toEqual([]);
-    expect(fake.stack.parent?.content.revision).toBe("");
+    expect(fake.stack.state.current?.content.revision).toBe("");
   });
 
   test("stays while the stack is suspended", async () => {
     const fake = await rename((live) => live);
     await suspendStack(fake.stack, { reason: "look", until: "" });
-    await forgetEarlierParents(fake.stack);
+    await fake.stack.state.deleteEarlier(() => true);
     expect(fake.cluster.writes()).toEqual([`apply ${PARENT}`]);
   });
 });
@@ -164,7 +156,7 @@ describe("takeRevision", () => {
   test("one turn at a time: what a commit says of itself goes with that commit", async () => {
     const fake = openFakeStack();
     const first = fake.source.commit(A);
-    await refreshTip(fake.stack);
+    await fake.stack.source.fetch();
     let running = 0;
     let most = 0;
     fake.source.onRequest = async (line) => {
@@ -175,12 +167,16 @@ describe("takeRevision", () => {
       await Promise.resolve();
       running -= 1;
     };
-    const turns = [takeRevision(fake.stack)];
+    const turns = [fake.stack.source.activate()];
     const second = fake.source.commit({ "a.yaml": configMapText("a", "2") });
-    fake.stack.tip = second;
-    turns.push(takeRevision(fake.stack));
+    fake.stack.source.observeTip(second);
+    turns.push(fake.stack.source.activate());
     await Promise.all(turns);
-    expect([most, first === second, fake.stack.desired?.revision]).toEqual([1, false, second]);
+    expect([most, first === second, fake.stack.source.desired?.revision]).toEqual([
+      1,
+      false,
+      second,
+    ]);
   });
 });
 
@@ -212,7 +208,7 @@ async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeSta
       data: { revision: "c0ffee" },
     }),
   );
-  await readStackParent(fake.stack);
+  await fake.stack.state.read();
   return fake;
 }
 

@@ -1,7 +1,5 @@
 import { expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { SourceError } from "../../../src/core/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 
@@ -11,8 +9,8 @@ async function reopen(): Promise<FakeStack> {
   before.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
     await before.clock.pass(10_000);
-    await refreshTip(before.stack);
-    await runPass(before.stack, { isPreview: false });
+    await before.stack.source.fetch();
+    await before.stack.pass();
   }
   return openFakeStack({ like: before });
 }

@@ -15,7 +15,7 @@ const ALL = { ...C_ONLY, "a.yaml": configMapText("a", "1"), "s.yaml": SECRET_TEX
 const KEPT = { ...ALL, "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }") };
 
 function kinds({ stack }: FakeStack): readonly string[] {
-  return stack.parent?.content.scope.kinds ?? [];
+  return stack.state.current?.content.scope.kinds ?? [];
 }
 
 /** The stack `store` is in sync with these files, and ends. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
-import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
@@ -150,7 +150,7 @@ async function installBoth(): Promise<{
   readonly billing: FakeStack;
   readonly passes: () => number;
 }> {
-  const family = new Map<string, Stack>();
+  const family = new StackRegistry();
   const sources = { shop: new FakeSource(), billing: new FakeSource() };
   sources.shop.commit(A_AND_C);
   sources.billing.commit({ "u.yaml": USER_TEXT });
@@ -200,7 +200,7 @@ describe("beside a stack of the config that is open", () => {
   });
 
   test("what the cluster refuses of that one holds this one's deletes, and nothing else", async () => {
-    const family = new Map<string, Stack>();
+    const family = new StackRegistry();
     const outside = openFakeStack();
     const broken = new FakeSource();
     broken.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });

@@ -86,7 +86,7 @@ describe("the brake", () => {
     expect(deletes(fake)).toEqual([]);
     expect(orphans(fake.running)).toEqual([`hold ${A}`, `hold ${B}`, "hold ConfigMap/shop/c"]);
     expect(await confirmPrune(fake.stack, "0".repeat(10))).toBe(false);
-    expect(await confirmPrune(fake.stack, fake.stack.tip.slice(0, 10))).toBe(true);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip.slice(0, 10))).toBe(true);
     await fake.clock.pass(60_000);
     expect(deletes(fake)).toEqual([`delete ${B}`, "delete ConfigMap/shop/c", `delete ${A}`]);
     expect(fake.cluster.objects.has(keyFrom(A))).toBe(false);
@@ -96,7 +96,7 @@ describe("the brake", () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
     await fake.clock.pass(10_000);
-    expect(await confirmPrune(fake.stack, fake.stack.tip)).toBe(true);
+    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
     fake.source.commit({ "readme.md": "nothing at all" });
     await fake.clock.pass(60_000);
     expect(deletes(fake)).toEqual([]);

@@ -1,10 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { emptyKinds } from "../../../src/agent/cache/watches.ts";
-import type { Stack } from "../../../src/agent/reconcile/reconciler.ts";
-import { findSiblings } from "../../../src/agent/siblings/siblings.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { Siblings } from "../../../src/agent/siblings/siblings.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import type { Desired } from "../../../src/core/plan/model/look.ts";
 import { openFakeStack } from "../../support/agent/fake-stack.ts";
 import {
   A,
@@ -92,8 +91,12 @@ describe("a kind that nobody knew when Git was read", () => {
 });
 
 /** What one stack knows of another when an object of its own is in Git no more. */
-function keysOfOther(stack: Stack, other: Stack, orphan: string): ReadonlySet<string> | undefined {
-  const { config, parent, ports } = other.setup;
+function keysOfOther(
+  stack: Reconciler,
+  other: Reconciler,
+  orphan: string,
+): ReadonlySet<string> | undefined {
+  const { config, parent } = other.setup;
   const applySetId = "applyset-other-v1";
   const sibling = {
     name: "other",
@@ -101,18 +104,13 @@ function keysOfOther(stack: Stack, other: Stack, orphan: string): ReadonlySet<st
     earlierSets: new Set<string>(),
     config,
     parent,
-    renderers: [],
-    openSource: () => ports.source,
   };
-  const setup = { ...stack.setup, siblings: [sibling], family: new Map([["other", other]]) };
-  const members = new Set([keyFrom(orphan)]);
-  const { siblings } = findSiblings({ ...stack, setup }, members, desiredOf(stack));
+  const registry = new StackRegistry();
+  registry.add("other", other);
+  const siblings = new Siblings({ ...stack.setup, siblings: [sibling] }, registry).describe(
+    new Set([keyFrom(orphan)]),
+  );
   return siblings[0]?.keys;
-}
-
-function desiredOf({ desired }: Stack): Desired {
-  if (desired === undefined) throw new Error("nothing is in force");
-  return desired;
 }
 
 describe("what was written and no watch shows yet", () => {
@@ -121,7 +119,7 @@ describe("what was written and no watch shows yet", () => {
     fake.cluster.isWatchBehind = true;
     await move(fake, WITH_SECRET);
     expect(fake.cluster.objects.has(keyFrom(SECRET))).toBe(true);
-    expect(emptyKinds(fake.stack.view, () => true)).not.toContain("Secret");
+    expect(await fake.stack.cache.mayHaveMembers("Secret")).toBe(true);
     await move(fake, C_ONLY);
     expect(deletes(fake)).toEqual([`delete ${SECRET}`]);
     expect(holds(fake)).toContain(`hold ${A}: waits for ${SECRET}, which must be pruned first`);

@@ -1,6 +1,4 @@
 import { expect, test } from "vitest";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { yaml } from "../../support/plan/graph-builders.ts";
@@ -10,8 +8,8 @@ const A = "ConfigMap/shop/a";
 
 async function pass(fake: FakeStack): Promise<void> {
   await fake.clock.pass(10_000);
-  await refreshTip(fake.stack);
-  await runPass(fake.stack, { isPreview: false });
+  await fake.stack.source.fetch();
+  await fake.stack.pass();
 }
 
 /** The Events of the next pass, each on one line. */

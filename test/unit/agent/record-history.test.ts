@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PassStep } from "../../../src/agent/apply/executor.ts";
 import { recordHistory } from "../../../src/agent/reconcile/live-view.ts";
-import type { PassOutcome } from "../../../src/agent/reconcile/pass.ts";
+import type { PassOutcome } from "../../../src/agent/reconcile/reconciler.ts";
 import type { PassRecord } from "../../../src/core/report/page-document.ts";
 import {
   blockerStatus,
@@ -32,10 +32,8 @@ function outcome({
     durationMs: 12,
     steps,
     drifts: [],
-    looksAgain: false,
-    hasWritten: steps.length > 0,
-    hasOnlyReverted: false,
-    lookAgainAtMs: undefined,
+    requeues: false,
+    requeueAtMs: undefined,
   };
 }
 

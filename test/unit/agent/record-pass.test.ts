@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip } from "../../../src/agent/source/tracker.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { setLeader } from "../../support/agent/leadership.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { yaml } from "../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../support/plan/look-builder.ts";
@@ -21,10 +20,10 @@ async function openSynced(): Promise<FakeStack> {
 }
 
 /** One pass at the branch's tip, long after the one before. */
-async function pass(fake: FakeStack): Promise<Awaited<ReturnType<typeof runPass>>> {
+async function pass(fake: FakeStack) {
   await fake.clock.pass(10_000);
-  await refreshTip(fake.stack);
-  return runPass(fake.stack, { isPreview: false });
+  await fake.stack.source.fetch();
+  return fake.stack.pass();
 }
 
 function edit({ cluster }: FakeStack, patch: string): void {
@@ -39,10 +38,10 @@ describe("the kinds that the parent names", () => {
     fake.cluster.remove(A);
     fake.cluster.unlistable.add("ConfigMap");
     await pass(fake);
-    expect(fake.stack.parent?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
+    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.unlistable.clear();
     await pass(fake);
-    expect(fake.stack.parent?.content.scope.kinds).toEqual(["Secret"]);
+    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
 
   test("one that is served no more has no members", async () => {
@@ -51,14 +50,14 @@ describe("the kinds that the parent names", () => {
     fake.cluster.remove(A);
     fake.cluster.notServed.add("ConfigMap");
     await pass(fake);
-    expect(fake.stack.parent?.content.scope.kinds).toEqual(["Secret"]);
+    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
 });
 
 describe("a stack that another process holds", () => {
   test("what would be reverted is told as open, and nothing is written", async () => {
     const fake = await openSynced();
-    fake.stack.isHolder = false;
+    setLeader(fake.stack, false);
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     const { status } = await pass(fake);
@@ -71,10 +70,10 @@ describe("a stack that another process holds", () => {
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     fake.cluster.onRequest = (line) => {
-      if (line === `apply ${A}`) fake.stack.isHolder = false;
+      if (line === `apply ${A}`) setLeader(fake.stack, false);
     };
     await pass(fake);
-    await fake.stack.desk.delivery;
+    await fake.stack.reports.settle();
     const sent = fake.cluster.requests.filter(
       (line) => line === PARENT || line.startsWith("event"),
     );
@@ -89,7 +88,7 @@ test("the first pass after an outage does not tell of it any more", async () => 
   fake.cluster.onRequest = () => {
     throw new ClusterError("unreachable", "down");
   };
-  fake.stack.parent = undefined;
+  fake.stack.state.invalidate();
   expect((await pass(fake)).status.refusals.map(({ code }) => code)).toEqual(["unreachable"]);
   fake.cluster.onRequest = () => undefined;
   expect((await pass(fake)).status.refusals).toEqual([]);
@@ -101,7 +100,7 @@ test("passes in one second wait together for the status to be written", async ()
   await pass(fake);
   for (const value of ["7", "8"]) {
     edit(fake, `data: {x: '${value}'}`);
-    await runPass(fake.stack, { isPreview: false });
+    await fake.stack.pass();
   }
   expect(fake.clock.delays().filter((delayMs) => delayMs <= 1_000)).toHaveLength(1);
 });

@@ -1,9 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { runPass } from "../../../src/agent/reconcile/pass.ts";
-import { refreshTip, takeRevision, warnOfRewrite } from "../../../src/agent/source/tracker.ts";
-import { writeParent } from "../../../src/agent/state/store.ts";
 import { ClusterError, SourceError } from "../../../src/core/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { setLeader } from "../../support/agent/leadership.ts";
 
 const down = new SourceError("unreachable", "the remote is down");
 const GOOD = { "a.yaml": configMapText("a", "1") };
@@ -12,22 +10,22 @@ const BAD = { "a.yaml": "kind: [" };
 
 /** One look at the repository, as a pass begins with. */
 async function look({ stack }: FakeStack): Promise<void> {
-  await refreshTip(stack);
-  await takeRevision(stack);
+  await stack.source.fetch();
+  await stack.source.activate();
 }
 
 /** One look and what follows from it. */
 async function pass({ stack }: FakeStack): Promise<void> {
-  await refreshTip(stack);
-  await runPass(stack, { isPreview: false });
+  await stack.source.fetch();
+  await stack.pass();
 }
 
 /** What is in force, and what there is to say about it: `1a2b3c4, 1 problem, refused: unreachable`. */
 function state({ stack }: FakeStack): string {
-  const source = stack.refusals.get("source");
+  const source = stack.errors.get("source");
   return [
-    stack.desired?.revision.slice(0, 7) ?? "nothing",
-    ...(stack.problems.length === 0 ? [] : [`${stack.problems.length} problem`]),
+    stack.source.desired?.revision.slice(0, 7) ?? "nothing",
+    ...(stack.source.problems.length === 0 ? [] : [`${stack.source.problems.length} problem`]),
     ...(source === undefined ? [] : [`refused: ${source.code}`]),
   ].join(", ");
 }
@@ -40,20 +38,23 @@ describe("refreshTip", () => {
   test("says whether the branch moved", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
-    const answers = [await refreshTip(fake.stack), await refreshTip(fake.stack)];
+    const answers = [await fake.stack.source.fetch(), await fake.stack.source.fetch()];
     fake.source.commit(BETTER);
-    expect([...answers, await refreshTip(fake.stack)]).toEqual([true, false, true]);
+    expect([...answers, await fake.stack.source.fetch()]).toEqual([true, false, true]);
   });
 
   test("a refusal is said once, remembered, and forgotten when it is over", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
     fake.source.refusal = down;
-    expect([await refreshTip(fake.stack), await refreshTip(fake.stack)]).toEqual([false, false]);
+    expect([await fake.stack.source.fetch(), await fake.stack.source.fetch()]).toEqual([
+      false,
+      false,
+    ]);
     expect([state(fake), fake.warnings]).toEqual(["nothing, refused: unreachable", [down.message]]);
     fake.source.refusal = undefined;
     await look(fake);
-    expect(state(fake)).toBe(shortly(fake.stack.tip));
+    expect(state(fake)).toBe(shortly(fake.stack.source.tip));
   });
 });
 
@@ -126,9 +127,9 @@ describe("takeRevision", () => {
     const good = fake.source.commit(GOOD);
     await look(fake);
     fake.source.commit(BETTER);
-    await refreshTip(fake.stack);
+    await fake.stack.source.fetch();
     fake.source.refusal = down;
-    await takeRevision(fake.stack);
+    await fake.stack.source.activate();
     expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
   });
 });
@@ -138,7 +139,7 @@ async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: s
   const before = openFakeStack();
   const good = before.source.commit(GOOD);
   await look(before);
-  await writeParent(before.stack, () => ({ revision: good }));
+  await before.stack.state.write(() => ({ revision: good }));
   return { fake: openFakeStack({ like: before }), good };
 }
 
@@ -161,7 +162,7 @@ describe("takeRevision after a restart", () => {
 
   test("with a parent whose commit is lost: nothing, and the refusal says so", async () => {
     const { fake } = await restarted();
-    await writeParent(fake.stack, () => ({ revision: "f".repeat(40) }));
+    await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(BAD);
     await look(fake);
     expect(state(fake)).toBe("nothing, 1 problem, refused: lost-commit");
@@ -222,12 +223,12 @@ describe("a tip that does not follow what is in force", () => {
     const { fake } = await restarted();
     fake.source.commit(BETTER);
     fake.source.relation = "diverged";
-    await refreshTip(fake.stack);
-    await runPass(fake.stack, { isPreview: true });
-    fake.stack.isHolder = false;
-    await runPass(fake.stack, { isPreview: false });
+    await fake.stack.source.fetch();
+    await fake.stack.pass({ isPreview: true });
+    setLeader(fake.stack, false);
+    await fake.stack.pass();
     expect(fake.warnings).toEqual([]);
-    fake.stack.isHolder = true;
+    setLeader(fake.stack, true);
     await pass(fake);
     expect(fake.warnings).toEqual([expect.stringContaining("history was rewritten")]);
   });
@@ -254,6 +255,5 @@ test("a parent that cannot be read keeps no good tip out", async () => {
     throw new ClusterError("unreachable", "no answer");
   };
   await look(fake);
-  await warnOfRewrite(fake.stack);
   expect([state(fake), fake.warnings]).toEqual([shortly(better), []]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createWakeUp } from "../../../src/agent/runtime/trigger.ts";
+import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../support/agent/fake-lease.ts";
@@ -254,14 +254,14 @@ describe("runStack and the Lease", () => {
       ),
     );
     before.source.commit(pair("2"));
-    const bell = createWakeUp();
+    const bell = new Trigger();
     before.source.onRequest = async (line) => (line === "tip" ? bell.wait() : undefined);
     const fake = openFakeStack({ like: before });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
     before.source.onRequest = () => undefined;
-    bell.ring();
+    bell.fire();
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });

@@ -1,14 +1,10 @@
 import { describe, expect, test } from "vitest";
-import {
-  findSighting,
-  openView,
-  rememberWritten,
-  selectionKey,
-} from "../../../src/agent/cache/watches.ts";
+import { Responses } from "../../../src/agent/cache/responses.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
+import { objectKey } from "../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../src/core/object/sighting.ts";
-import type { FollowingState, Selection } from "../../../src/ports/cluster-port.ts";
+import type { Following, FollowingState, Selection } from "../../../src/ports/cluster-port.ts";
 import { CONFIG_MAPS, configMapRef } from "../../support/cluster/config-maps.ts";
 import { keyOf } from "../../support/plan/look-builder.ts";
 
@@ -59,7 +55,8 @@ function stateOf({ kind, at = "0", shows }: Watch): FollowingState {
 }
 
 function sightingOf(row: Row): Sighting | undefined {
-  const view = openView(() => undefined);
+  const view = new Responses();
+  const followings: Following[] = [];
   const watches = [
     [CONFIG_MAPS, row.watch],
     [NAMED, row.named],
@@ -67,12 +64,17 @@ function sightingOf(row: Row): Sighting | undefined {
   for (const [selection, watch] of watches) {
     if (watch === undefined) continue;
     const state = stateOf(watch);
-    const following = { selection, state: () => state, stop: () => undefined };
-    view.followings.set(selectionKey(selection), following);
+    const following = {
+      selection,
+      state: () => state,
+      stop: () => undefined,
+      relist: () => undefined,
+    };
+    followings.push(following);
   }
-  if (row.isAbsent === true) view.absent.add(keyOf(objectAt("u@1")));
-  if (row.written !== undefined) rememberWritten(view, REF, objectAt(row.written));
-  return findSighting(view, REF, [CONFIG_MAPS, NAMED]);
+  if (row.isAbsent === true) view.noteAbsent(keyOf(objectAt("u@1")));
+  if (row.written !== undefined) view.noteWritten(objectKey(REF.id), objectAt(row.written));
+  return view.observe(objectKey(REF.id), followings);
 }
 
 function brief(sighting: Sighting | undefined): string {
@@ -82,7 +84,7 @@ function brief(sighting: Sighting | undefined): string {
   return `${uidOf(sighting.object)}@${resourceVersionOf(sighting.object)}`;
 }
 
-describe("findSighting, without a write of ours", () => {
+describe("an observed object, without a write of ours", () => {
   test.each<Row>([
     {
       title: "what the watch shows",
@@ -148,7 +150,7 @@ describe("findSighting, without a write of ours", () => {
   });
 });
 
-describe("findSighting, after a write of ours", () => {
+describe("an observed object, after a write of ours", () => {
   test.each<Row>([
     {
       title: "the watch is behind: our write counts",
@@ -216,13 +218,19 @@ describe("findSighting, after a write of ours", () => {
   });
 
   test("once the watch has caught up our write is forgotten, also when the watch begins anew", () => {
-    const view = openView(() => undefined);
+    const view = new Responses();
+    const followings: Following[] = [];
     let state = stateOf({ kind: "synced", at: "10", shows: "u@10" });
-    const following = { selection: CONFIG_MAPS, state: () => state, stop: () => undefined };
-    view.followings.set(selectionKey(CONFIG_MAPS), following);
-    rememberWritten(view, REF, objectAt("u@10"));
-    findSighting(view, REF, [CONFIG_MAPS]);
+    const following = {
+      selection: CONFIG_MAPS,
+      state: () => state,
+      stop: () => undefined,
+      relist: () => undefined,
+    };
+    followings.push(following);
+    view.noteWritten(objectKey(REF.id), objectAt("u@10"));
+    view.observe(objectKey(REF.id), followings);
     state = stateOf({ kind: "syncing" });
-    expect(brief(findSighting(view, REF, [CONFIG_MAPS]))).toMatch(/^unreadable/);
+    expect(brief(view.observe(objectKey(REF.id), followings))).toMatch(/^unreadable/);
   });
 });

@@ -1,11 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { extendParent, readStackParent, writeParent } from "../../../src/agent/state/store.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../../src/core/base/errors.ts";
+import { scopeOf } from "../../../src/core/inventory/apply-set.ts";
 import { readParent, type StackParent } from "../../../src/core/inventory/stack-parent.ts";
+import type { ObjectId } from "../../../src/core/object/object-id.ts";
 import type { FakeCluster } from "../../support/agent/fake-cluster.ts";
 import { openFakeStack } from "../../support/agent/fake-stack.ts";
 import { applyObject, editObject } from "../../support/agent/server-side-apply.ts";
-import { graphOf } from "../../support/documents/report-builder.ts";
 import { idFrom, yaml } from "../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../support/plan/look-builder.ts";
 
@@ -31,10 +32,17 @@ function contend(cluster: FakeCluster, times: number): void {
   };
 }
 
-describe("extendParent", () => {
+async function writeAhead(
+  { state }: Reconciler,
+  { ids, revision }: { ids: ObjectId[]; revision: string },
+) {
+  await state.writeAhead({ revision, scope: scopeOf(ids, "agents") }, () => true);
+}
+
+describe("writeAhead", () => {
   test("names every kind and namespace before anything is created in them", async () => {
     const { stack, cluster } = openFakeStack();
-    await extendParent(stack, {
+    await writeAhead(stack, {
       ids: [idFrom("ConfigMap/shop/a"), idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
@@ -43,9 +51,9 @@ describe("extendParent", () => {
 
   test("adds to what is there, and sends nothing when nothing is new", async () => {
     const { stack, cluster } = openFakeStack();
-    await extendParent(stack, { ids: [idFrom("Secret/shop/a")], revision: "c0ffee" });
-    await extendParent(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
-    await extendParent(stack, {
+    await writeAhead(stack, { ids: [idFrom("Secret/shop/a")], revision: "c0ffee" });
+    await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
+    await writeAhead(stack, {
       ids: [idFrom("ConfigMap/shop/b"), idFrom("Secret/shop/b")],
       revision: "c0ffee",
     });
@@ -56,22 +64,21 @@ describe("extendParent", () => {
   test("names the commit before anything of it is applied, and ends what was confirmed for the one before", async () => {
     const { stack, cluster } = openFakeStack();
     const ids = [idFrom("ConfigMap/shop/a")];
-    await extendParent(stack, { ids, revision: "c0ffee" });
-    await writeParent(stack, () => ({ confirmedPrune: "c0ffee" }));
-    stack.desired = { revision: "beef", manifests: [], graph: graphOf("ConfigMap/shop/a") };
-    await extendParent(stack, { ids, revision: "beef" });
+    await writeAhead(stack, { ids, revision: "c0ffee" });
+    await stack.state.write(() => ({ confirmedPrune: "c0ffee" }));
+    await writeAhead(stack, { ids, revision: "beef" });
     expect(stored(cluster)).toBe("ConfigMap in shop at beef");
-    expect(stack.parent?.content.confirmedPrune).toBe("");
+    expect(stack.state.current?.content.confirmedPrune).toBe("");
   });
 
   test("keeps what an agent before us wrote", async () => {
     const before = openFakeStack();
-    await extendParent(before.stack, {
+    await writeAhead(before.stack, {
       ids: [idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
     const { stack, cluster } = openFakeStack({ like: before });
-    await extendParent(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
+    await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
     expect(stored(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });
 });
@@ -80,26 +87,26 @@ describe("writeParent", () => {
   test("equal content sends nothing", async () => {
     const { stack, cluster } = openFakeStack();
     const answers = [
-      await writeParent(stack, () => ({ revision: "c0ffee" })),
-      await writeParent(stack, () => ({ revision: "c0ffee" })),
+      await stack.state.write(() => ({ revision: "c0ffee" })),
+      await stack.state.write(() => ({ revision: "c0ffee" })),
     ];
     expect([answers, cluster.writes()]).toEqual([[true, false], [APPLY]]);
   });
 
   test("a lost race is run again on what the other wrote", async () => {
     const { stack, cluster } = openFakeStack();
-    await writeParent(stack, () => ({ revision: "c0ffee" }));
+    await stack.state.write(() => ({ revision: "c0ffee" }));
     contend(cluster, 4);
-    await writeParent(stack, () => ({ revision: "facade" }));
+    await stack.state.write(() => ({ revision: "facade" }));
     expect(stored(cluster)).toBe(" in  at facade");
   });
 
   test("somebody who never stops is a refusal, after five tries", async () => {
     const { stack, cluster } = openFakeStack();
-    await writeParent(stack, () => ({ revision: "c0ffee" }));
+    await stack.state.write(() => ({ revision: "c0ffee" }));
     const before = cluster.writes().length;
     contend(cluster, 1_000);
-    await expect(writeParent(stack, () => ({ revision: "facade" }))).rejects.toMatchObject({
+    await expect(stack.state.write(() => ({ revision: "facade" }))).rejects.toMatchObject({
       code: "conflict",
     });
     expect(cluster.writes().length - before).toBe(5);
@@ -107,16 +114,16 @@ describe("writeParent", () => {
 
   test("a parent that was deleted is made anew", async () => {
     const { stack, cluster } = openFakeStack();
-    await writeParent(stack, () => ({ revision: "c0ffee" }));
+    await stack.state.write(() => ({ revision: "c0ffee" }));
     cluster.remove(PARENT);
-    await writeParent(stack, () => ({ revision: "facade" }));
+    await stack.state.write(() => ({ revision: "facade" }));
     expect(stored(cluster)).toBe(" in  at facade");
   });
 
   test("a missing namespace of the agent is created first", async () => {
     const { stack, cluster } = openFakeStack();
     cluster.namespaces.delete("agents");
-    await writeParent(stack, () => ({ revision: "c0ffee" }));
+    await stack.state.write(() => ({ revision: "c0ffee" }));
     expect(cluster.writes()).toEqual([APPLY, "apply Namespace/agents", APPLY]);
   });
 
@@ -126,7 +133,7 @@ describe("writeParent", () => {
     cluster.onRequest = (line) => {
       if (line === "apply Namespace/agents") throw new ClusterError("forbidden", "not you");
     };
-    await expect(writeParent(stack, () => ({ revision: "c0ffee" }))).rejects.toMatchObject({
+    await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
       code: "forbidden",
     });
   });
@@ -135,8 +142,8 @@ describe("writeParent", () => {
 describe("readStackParent", () => {
   test("asks once a run", async () => {
     const { stack, cluster } = openFakeStack();
-    await readStackParent(stack);
-    await readStackParent(stack);
+    await stack.state.read();
+    await stack.state.read();
     expect(cluster.requests).toEqual([`read ${PARENT}`, "find kinds"]);
   });
 
@@ -161,7 +168,7 @@ describe("readStackParent", () => {
         "kubectl",
       ),
     );
-    await expect(writeParent(stack, () => ({ revision: "c0ffee" }))).rejects.toMatchObject({
+    await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
       code: "not-ours",
     });
     expect(cluster.writes()).toEqual([]);
@@ -173,7 +180,7 @@ describe("readStackParent", () => {
       if (line.startsWith("read ")) throw new ClusterError("unreachable", "down");
     };
     await expect(
-      extendParent(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" }),
+      writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" }),
     ).rejects.toThrow("down");
     expect(cluster.writes()).toEqual([]);
   });

@@ -1,77 +1,58 @@
 import { ClusterError } from "../../../core/base/errors.ts";
-import { stackObjectName } from "../../../core/base/stack-object-name.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
-import { RENEW_MS } from "../../reconcile/loop.ts";
+import type { LogPort } from "../../../ports/log-port.ts";
+import { LeaderElector } from "../../leader/elector.ts";
 import { pause } from "../../runtime/timers.ts";
-import { readStatus } from "../../state/store.ts";
+import { readStatus } from "../../state/content.ts";
 import { type LeavingStack, readParentStatus } from "./state.ts";
 
-/** How often a running holder's status is looked at, in milliseconds. */
 const POLL_MS = 500;
 
-export interface TurnOptions {
+interface TurnOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
-  /** Whether a running agent leaves alone what is to be let go, by what it last wrote. */
+  readonly log: LogPort;
+  /** Whether a running agent's status shows that it no longer manages the objects. */
   readonly isLeftBy: (status: StackStatus) => boolean;
 }
 
-/** The right to let something go. */
-export interface Turn {
-  /** Asked before each write: keeps the Lease ours where it is. @throws {ClusterError} when somebody else has it by now. */
-  readonly keep: () => Promise<void>;
-  readonly end: () => Promise<void>;
-}
-
 /**
- * Waits until nobody would take again what is let go: the Lease is ours, or its holder says that it leaves that alone.
+ * Runs a release once no agent would manage the objects again: under the Lease, or when its holder ignores them.
  *
- * @throws {ClusterError} `conflict` when a running agent does not do so in time.
+ * @param work Must call `check` before each write.
+ * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
  */
-export async function takeTurn(stack: LeavingStack, options: TurnOptions): Promise<Turn> {
+export async function withTurn<Result>(
+  stack: LeavingStack,
+  options: TurnOptions,
+  work: (check: () => void) => Promise<Result>,
+): Promise<Result> {
   const { clock, lease } = stack.ports;
-  const name = stackObjectName(stack.name);
+  const elector = new LeaderElector({
+    stack: stack.name,
+    clock,
+    log: options.log,
+    onChange: () => undefined,
+  });
+  function check(): void {
+    if (!elector.isLeader)
+      throw new ClusterError(
+        "conflict",
+        `stack ${stack.name}: lost the Lease to ${elector.otherHolder ?? "a time-out"}`,
+      );
+  }
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {
-    // oxlint-disable-next-line no-await-in-loop -- one look at the Lease at a time
-    const state = await lease.hold(name);
-    if (state.kind === "held") return holdTurn(stack, name);
-    // oxlint-disable-next-line no-await-in-loop -- one look at the holder's status at a time
+    const state = await elector.acquire(lease);
+    if (state.kind === "held") return elector.whileLeading(lease, async () => work(check));
     const status = readStatus(await readParentStatus(stack));
-    if (status !== undefined && options.isLeftBy(status)) return FREE;
+    if (status !== undefined && options.isLeftBy(status)) return work(() => undefined);
     if (clock.now() >= deadlineMs || options.signal.aborted) {
       throw new ClusterError(
         "conflict",
         `stack ${stack.name}: nothing was released, because ${state.holder} still syncs the stack and would manage the objects again; set their mode to off, or stop that agent`,
       );
     }
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await pause(clock, POLL_MS, options.signal);
   }
-}
-
-/** The holder does not write it. */
-const FREE: Turn = {
-  async keep() {
-    await Promise.resolve();
-  },
-  async end() {
-    await Promise.resolve();
-  },
-};
-
-function holdTurn({ ports, name: stack }: LeavingStack, name: string): Turn {
-  const { clock, lease } = ports;
-  let renewAtMs = clock.now() + RENEW_MS;
-  return {
-    async keep() {
-      if (clock.now() < renewAtMs) return;
-      const state = await lease.hold(name);
-      if (state.kind === "taken") {
-        throw new ClusterError("conflict", `stack ${stack}: lost the Lease to ${state.holder}`);
-      }
-      renewAtMs = clock.now() + RENEW_MS;
-    },
-    end: async () => lease.release(name),
-  };
 }

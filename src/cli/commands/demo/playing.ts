@@ -1,4 +1,4 @@
-import type { Stack } from "../../../agent/reconcile/reconciler.ts";
+import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
 import type { DemoStage } from "../../../ports/demo-stage.ts";
 import type { DemoAgent } from "./agent.ts";
@@ -11,7 +11,7 @@ export interface Playing {
   readonly stage: DemoStage;
   readonly repository: string;
   readonly kubeconfig: string;
-  readonly stack: Stack;
+  readonly stack: Reconciler;
   readonly agent: DemoAgent;
   readonly feed: StatusFeed;
   readonly narrator: Narrator;

@@ -48,7 +48,7 @@ export async function playUpgrade(playing: Playing): Promise<string | undefined>
 }
 
 function edgesOf({ stack }: Playing): GraphDocument["edges"] {
-  return stack.desired === undefined ? [] : describeGraph(stack.desired.graph).edges;
+  return stack.source.desired === undefined ? [] : describeGraph(stack.source.desired.graph).edges;
 }
 
 /** What a commit changed, a line each: `shop/db.yaml  image: registry.example/shop-db:1.4.0 → …:1.5.0`. */

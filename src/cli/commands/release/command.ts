@@ -1,8 +1,7 @@
 import { letGo } from "../../../agent/operations/release/object.ts";
 import { type LeftStack, letGoOfStack, ownersOf } from "../../../agent/operations/release/stack.ts";
 import type { LeavingStack } from "../../../agent/operations/release/state.ts";
-import { takeTurn } from "../../../agent/operations/release/turn.ts";
-import { closeStack } from "../../../agent/reconcile/reconciler.ts";
+import { withTurn } from "../../../agent/operations/release/turn.ts";
 import { countText } from "../../../core/base/text.ts";
 import type { ReleaseDocument, ReleasedObject } from "../../../core/documents/release-document.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
@@ -37,14 +36,14 @@ export async function releaseObjects(
   try {
     const found = await findReleased(command.target, { loaded, opened, outside });
     if (!found.ok) return showProblems(command, found.problems, outside);
-    const left = await release(found.value, command, outside.signal);
+    const left = await release(found.value, command, outside);
     const { document } = left;
     outside.stdout(
       command.output === "json" ? renderJson(document) : renderRelease(document, outside.palette),
     );
     return exitCodeOf(left);
   } finally {
-    await closeStack(opened.stack);
+    await opened.stack.close();
   }
 }
 
@@ -59,7 +58,11 @@ function exitCodeOf({ document, isUnknown }: Left): number {
   return isRefused ? EXIT_CODES.open : EXIT_CODES.inSync;
 }
 
-async function release(released: Released, command: Releasing, signal: AbortSignal): Promise<Left> {
+async function release(
+  released: Released,
+  command: Releasing,
+  { log, signal }: Outside,
+): Promise<Left> {
   const { isDryRun, timeoutMs } = command;
   if (released.kind === "nothing") {
     const { id, outcome, message } = released;
@@ -72,21 +75,20 @@ async function release(released: Released, command: Releasing, signal: AbortSign
   }
   if (isDryRun) return shown(await releaseOf(released, { isDryRun }));
   const key = released.kind === "object" ? objectKey(released.ref.id) : undefined;
-  const turn = await takeTurn(stack, {
+  const options = {
+    log,
     signal,
     timeoutMs,
-    isLeftBy: (status) => isLeftBy(status, key, released.revision),
-  });
-  try {
-    return shown(await releaseOf(released, { isDryRun, keep: turn.keep }));
-  } finally {
-    await turn.end();
-  }
+    isLeftBy: (status: StackStatus) => isLeftBy(status, key, released.revision),
+  };
+  return shown(
+    await withTurn(stack, options, async (keep) => releaseOf(released, { isDryRun, keep })),
+  );
 }
 
 async function releaseOf(
   released: Exclude<Released, { readonly kind: "nothing" }>,
-  options: { readonly isDryRun: boolean; readonly keep?: () => Promise<void> },
+  options: { readonly isDryRun: boolean; readonly keep?: () => void },
 ): Promise<LeftStack> {
   const { isDryRun, keep } = options;
   return released.kind === "object"

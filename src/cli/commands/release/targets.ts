@@ -3,7 +3,7 @@ import {
   readOwnParent,
   readParentStatus,
 } from "../../../agent/operations/release/state.ts";
-import { readStatus } from "../../../agent/state/store.ts";
+import { readStatus } from "../../../agent/state/content.ts";
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
 import type { Parsed, Problem } from "../../../core/base/problem.ts";
 import { suggestKey } from "../../../core/base/spelling.ts";

@@ -1,6 +1,7 @@
 import { type LiveRecord, openLiveRecord } from "../../../agent/reconcile/live-view.ts";
 import { runStack } from "../../../agent/reconcile/loop.ts";
-import { openHookDesk } from "../../../agent/reconcile/webhooks.ts";
+import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { WebhookRouter } from "../../../agent/reconcile/webhooks.ts";
 import { maskCredentials } from "../../../core/base/masking.ts";
 import type { AgentConfig, Listen } from "../../../core/config/agent-config.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
@@ -52,26 +53,30 @@ async function runOn(
 ): Promise<void> {
   const { config } = loaded;
   const embedded = await startEmbedded(config, outside);
-  const hookDesk = openHookDesk();
+  const webhooks = new WebhookRouter();
+  const running: Reconciler[] = [];
   const stop = await outside.serve(config, {
+    findStuck: () =>
+      running.flatMap(({ setup, watchdog }) =>
+        watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
+      ),
     view: live.view,
     isReady: () => live.view.read().stacks.every(({ status }) => hasLooked(status)),
-    ring: (repositories) => hookDesk.ring(repositories),
+    ring: (repositories) => webhooks.trigger(repositories),
   });
   tellStart(loaded, outside);
   let hint = embedded === undefined ? "" : hintOf(loaded, { examples, embedded, outside });
   try {
     await withStacks(loaded, outside, async ({ stack, lease }) => {
-      let other: string | undefined;
-      const leave = hookDesk.enter(stack);
+      running.push(stack);
+      const leave = webhooks.add(stack);
       await runStack(stack, {
         signal: outside.signal,
         schedule: outside.schedule,
         lease,
-        onHolder: (holder) => {
-          other = holder;
-        },
+
         onStatus: (next, outcome) => {
+          const other = stack.elector.otherHolder;
           live.take(stack, outcome);
           progress.show(next, other);
           // Whoever only watches, or is off, has nothing to be tried with.

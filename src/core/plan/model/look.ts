@@ -153,7 +153,7 @@ export interface Look {
    * does not answer, so that nobody knows whether the commit is ahead of ours; `"lost"` when the commit cannot be had
    * or does not have the object.
    */
-  readonly earlier: ReadonlyMap<string, EarlierManifest>;
+  readonly earlier: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** By `answerKey`. */
   readonly dryRuns: ReadonlyMap<string, DryRunAnswer>;
   /** By `answerKey`: what a clean object of that intent holds. */

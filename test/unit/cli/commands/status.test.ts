@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import type { Stack } from "../../../../src/agent/reconcile/reconciler.ts";
+import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
 import { describeUnseen } from "../../../../src/cli/commands/status.ts";
 import { SourceError } from "../../../../src/core/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -13,10 +14,10 @@ test.each([
   source.refusal = new SourceError("not-found", "there is no repository yet");
   const { setup } = stack;
   const { config } = setup;
-  const unseen: Stack = {
-    ...stack,
-    setup: { ...setup, config: { ...config, source: { ...config.source, url } } },
-  };
+  const unseen = new Reconciler(
+    { ...setup, config: { ...config, source: { ...config.source, url } } },
+    new StackRegistry(),
+  );
   const status = await describeUnseen(unseen);
   expect(source.requests).toEqual(asks);
   expect(status.refusals.map(({ code }) => code)).toEqual(says);

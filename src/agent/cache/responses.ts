@@ -1,0 +1,74 @@
+import { type JsonObject, objectAt } from "../../core/object/json.ts";
+import { uidOf } from "../../core/object/live-object.ts";
+import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { Sighting } from "../../core/object/sighting.ts";
+import type { Following } from "../../ports/cluster-port.ts";
+import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
+
+/** What the stack's own requests revealed, until the watches catch up. */
+export class Responses {
+  readonly #written = new Map<ObjectKey, JsonObject>();
+  /** Not found by a GET. This can only hold other objects: a create reads again first. */
+  readonly #absent = new Set<ObjectKey>();
+
+  get written(): ReadonlyMap<ObjectKey, JsonObject> {
+    return this.#written;
+  }
+
+  noteWritten(key: ObjectKey, object: JsonObject): void {
+    this.#absent.delete(key);
+    this.#written.set(key, object);
+  }
+
+  /** An object that no watch has shown yet counts as terminating. */
+  noteDeleted(key: ObjectKey): void {
+    const written = this.#written.get(key);
+    if (written === undefined) return;
+    const metadata = {
+      ...objectAt(written, "metadata"),
+      deletionTimestamp: "1970-01-01T00:00:00Z",
+    };
+    this.#written.set(key, { ...written, metadata });
+  }
+
+  noteAbsent(key: ObjectKey): void {
+    this.#absent.add(key);
+  }
+
+  forget(key: ObjectKey): void {
+    this.#absent.delete(key);
+    this.#written.delete(key);
+  }
+
+  /** The newest known state of an object. `undefined`: it has to be read. */
+  observe(key: ObjectKey, watches: readonly Following[]): Sighting | undefined {
+    const object = this.newest(key, watches);
+    if (object !== undefined) {
+      this.#absent.delete(key);
+      return { kind: "present", object };
+    }
+    const states = watches.map((each) => each.state());
+    const broken = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
+    if (broken !== undefined)
+      return { kind: "unreadable", reason: broken.reason || "its kind has not been listed yet" };
+    if (states.length > 0 && states.every(({ kind }) => kind === "not-served"))
+      return { kind: "not-served" };
+    return this.#absent.has(key) ? { kind: "absent" } : undefined;
+  }
+
+  /** Our own write while the watches lag behind it. After that only they count, even if the object is gone. */
+  newest(key: ObjectKey, watches: readonly Following[]): JsonObject | undefined {
+    const seen = watches
+      .map((each) => each.state().objects.get(key))
+      .find((each) => each !== undefined);
+    const written = this.#written.get(key);
+    if (written === undefined) return seen;
+    const ahead = watches.filter((each) => hasCaughtUp(each.state(), written));
+    // Membership comes from the lists by label, so the write is kept until one of those has it.
+    if (ahead.some(({ selection }) => selection.name === "")) this.#written.delete(key);
+    if (ahead.length > 0) return seen;
+    return seen !== undefined && uidOf(seen) === uidOf(written) && isNewer(seen, written)
+      ? seen
+      : written;
+  }
+}

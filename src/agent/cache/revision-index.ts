@@ -1,0 +1,115 @@
+import { isDeepStrictEqual } from "node:util";
+import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import { valueAt } from "../../core/object/json.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../core/object/object-id.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
+import { type RestartRules, restartChoice, templateOf } from "../../core/restart/rules.ts";
+import { sourceId } from "../../core/restart/source-view.ts";
+import { findSources } from "../../core/restart/sources.ts";
+import type { Selection } from "../../ports/cluster-port.ts";
+import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { podSelections } from "./pods.ts";
+
+/** Workloads that have replicas whether or not Git sets them. */
+const SCALED_KINDS: ReadonlySet<string> = new Set([
+  "Deployment.apps",
+  "ReplicaSet.apps",
+  "StatefulSet.apps",
+]);
+
+/** What a revision needs from the cluster. It stays the same across commits that only change values. */
+export interface RevisionIndex {
+  readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
+  readonly kinds: readonly KindAtVersion[];
+  readonly scope: ApplySetScope;
+  readonly podSelections: readonly Selection[];
+  /** Namespaces with an object that an autoscaler could scale. */
+  readonly scaledNamespaces: readonly string[];
+  readonly references: readonly Reference[];
+  /** Targets of edges that are not in Git. They gate, but are never written. */
+  readonly outerTargets: readonly ObjectId[];
+}
+
+/** A Secret or ConfigMap that a workload uses. */
+interface Reference {
+  readonly id: ObjectId;
+  /** The workload asks for restarts, whatever labels the referenced object has. */
+  readonly isRequested: boolean;
+}
+
+type Setup = Pick<StackSetup, "rules" | "parent">;
+
+export function indexRevision({ manifests, graph }: Desired, setup: Setup): RevisionIndex {
+  const index = indexManifests(manifests, setup);
+  const targets = graph.edges.filter((edge) => !edge.informational).map(({ target }) => target);
+  return {
+    ...index,
+    outerTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
+  };
+}
+
+/** Whether two revisions have the same index. Only the manifests that differ are examined. */
+export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
+  if (a === b) return true;
+  if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;
+  return isDeepStrictEqual(
+    indexManifests(
+      a.manifests.filter((each, at) => each !== b.manifests[at]),
+      setup,
+    ),
+    indexManifests(
+      b.manifests.filter((each, at) => each !== a.manifests[at]),
+      setup,
+    ),
+  );
+}
+
+function indexManifests(
+  manifests: readonly Manifest[],
+  { rules, parent }: Setup,
+): Omit<RevisionIndex, "outerTargets"> {
+  const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
+  return {
+    refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
+    kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
+    scope: scopeOf(
+      manifests.map(({ id }) => id),
+      parent.namespace,
+    ),
+    podSelections: uniqueBy(
+      manifests.flatMap(({ body }) => podSelections(body)),
+      selectionKey,
+    ),
+    scaledNamespaces: [...new Set(manifests.filter(isScalable).map(({ id }) => id.namespace))],
+    references: manifests.flatMap((each) => findReferences(each, rules.restarts)),
+  };
+}
+
+function isScalable({ id, body }: Manifest): boolean {
+  return (
+    id.namespace !== "" &&
+    (SCALED_KINDS.has(kindKey(id)) || valueAt(body, "spec", "replicas") !== undefined)
+  );
+}
+
+function findReferences({ id, body }: Manifest, rules: RestartRules): readonly Reference[] {
+  const template = templateOf(id, rules);
+  const choice = restartChoice(body);
+  if (rules.watch === "off" || template === undefined || choice === "off") return [];
+  return findSources(body, template, rules).map((source) => ({
+    id: sourceId(source, id.namespace),
+    isRequested: choice === "on",
+  }));
+}
+
+function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
+  return [...new Map(items.map((each) => [keyOf(each), each])).values()];
+}

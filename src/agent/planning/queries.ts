@@ -1,0 +1,168 @@
+import { groupBy } from "../../core/base/group-by.ts";
+import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import { manifestAtKey } from "../../core/plan/model/look.ts";
+import type { Question } from "../../core/plan/model/plan.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { Siblings } from "../siblings/siblings.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+import {
+  type ClusterQuery,
+  type Query,
+  type QueryAnswer,
+  queryCluster,
+} from "./cluster-queries.ts";
+import { answerDependents } from "./dependents.ts";
+
+/** More reads than this are sent as one batch, which the adapter may answer with a LIST. */
+const SINGLE_READS_MAX = 16;
+
+/** How long a slow read extends the wait for the next read of the same object. */
+const EXTENSION_MS = 120_000;
+
+export interface QueryParts {
+  readonly source: Pick<SourceTracker, "fetch" | "readEarlier">;
+  readonly state: Pick<StateStore, "memberSets">;
+  readonly siblings: Pick<Siblings, "refresh">;
+  readonly requests: SlowRequests;
+}
+
+/** Answers the planner's queries from the cluster, Git and the other stacks. */
+export class Queries {
+  readonly #setup: StackSetup;
+  readonly #parts: QueryParts;
+  readonly #late: QueryAnswer[] = [];
+  readonly #extensions = new Map<
+    ObjectKey,
+    { readonly waitMs: number; readonly untilMs: number }
+  >();
+
+  constructor(setup: StackSetup, parts: QueryParts) {
+    this.#setup = setup;
+    this.#parts = parts;
+  }
+
+  /** Answers that arrived after their pass had continued without them. */
+  takeLate(): readonly QueryAnswer[] {
+    const nowMs = this.#setup.ports.clock.now();
+    for (const [key, { untilMs }] of this.#extensions)
+      if (untilMs < nowMs) this.#extensions.delete(key);
+    return this.#late.splice(0);
+  }
+
+  /** @returns the answers, and the objects whose request is slow. */
+  async answer(
+    questions: readonly Question[],
+  ): Promise<{ readonly answers: readonly QueryAnswer[]; readonly slow: readonly ObjectKey[] }> {
+    const reads = ofType(questions, "object");
+    const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
+    const singles = [
+      ...(isBatch ? [] : reads),
+      ...ofType(questions, "at-version", "source", "rollout", "dry-run", "probe"),
+    ];
+    const slow: ObjectKey[] = [];
+    const held = new Set(this.#parts.requests.heldKeys);
+    const answers = await Promise.all([
+      this.#readMany(isBatch ? reads : []),
+      mapConcurrently(singles, this.#setup.concurrency, async (query) => {
+        const answer = held.has(objectKey(query.ref.id))
+          ? undefined
+          : await this.#askCluster(query);
+        if (answer === undefined) slow.push(objectKey(query.ref.id));
+        return answer;
+      }),
+      this.#askGit(ofType(questions, "manifest-at")),
+      this.#askSiblings(ofType(questions, "siblings")),
+      this.#askDependents(ofType(questions, "dependents")),
+    ]);
+    return { answers: answers.flat().filter((each) => each !== undefined), slow };
+  }
+
+  async #askCluster(query: ClusterQuery): Promise<QueryAnswer | undefined> {
+    const { ports } = this.#setup;
+    const key = objectKey(query.ref.id);
+    return this.#parts.requests.run({
+      keys: [key],
+      waitMs: this.#extensions.get(key)?.waitMs,
+      send: async () => queryCluster(query, ports),
+      onLate: (answer, durationMs) => {
+        // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
+        if (isSuccessfulRead(answer))
+          this.#extensions.set(key, {
+            waitMs: 2 * durationMs,
+            untilMs: ports.clock.now() + EXTENSION_MS,
+          });
+        else this.#late.push(answer);
+      },
+    });
+  }
+
+  async #readMany(queries: readonly Query<"object">[]): Promise<readonly QueryAnswer[]> {
+    const seen = await this.#setup.ports.cluster.readMany(queries.map(({ ref }) => ref));
+    return [...seen].map(([object, value]) => ({ ask: "object", object, value }));
+  }
+
+  async #askGit(queries: readonly Query<"manifest-at">[]): Promise<readonly QueryAnswer[]> {
+    const { source } = this.#parts;
+    // Another process may have applied that commit because it is ahead of us. If the tip moved, this pass writes nothing.
+    if (queries.length > 0) await source.fetch();
+    const answers: QueryAnswer[] = [];
+    for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
+      const wanted = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
+      const found = await source.readEarlier(commit, wanted);
+      for (const [object, digest] of wanted) {
+        const value = typeof found === "string" ? found : (found.get(object) ?? "lost");
+        answers.push({
+          ask: "manifest-at",
+          object,
+          key: manifestAtKey(object, commit, digest),
+          value,
+        });
+      }
+    }
+    return answers;
+  }
+
+  async #askSiblings(queries: readonly Query<"siblings">[]): Promise<readonly QueryAnswer[]> {
+    if (queries.length > 0) await this.#parts.siblings.refresh();
+    return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
+  }
+
+  async #askDependents(queries: readonly Query<"dependents">[]): Promise<readonly QueryAnswer[]> {
+    const found = await answerDependents(
+      this.#setup,
+      this.#parts.state.memberSets,
+      queries.map(({ ref }) => ref.id),
+    );
+    return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
+  }
+}
+
+export function ofType<Type extends Question["ask"]>(
+  questions: readonly Question[],
+  ...types: readonly Type[]
+): readonly Query<Type>[] {
+  return questions.filter((each): each is Query<Type> => types.some((type) => type === each.ask));
+}
+
+function isSuccessfulRead(answer: QueryAnswer): boolean {
+  if (answer.ask === "source") return answer.value.sighting.kind !== "unreadable";
+  return answer.ask === "object" && answer.value.kind !== "unreadable";
+}
+
+/** Unlike p-limit, this creates no promise for an item until its turn, and a first sync has thousands. */
+async function mapConcurrently<Item, Result>(
+  items: readonly Item[],
+  concurrency: number,
+  map: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  const next = items.values();
+  await Promise.all(
+    items.slice(0, concurrency).map(async () => {
+      for (const item of next) results.push(await map(item));
+    }),
+  );
+  return results;
+}

@@ -1,0 +1,188 @@
+import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { Sighting } from "../../core/object/sighting.ts";
+import {
+  type DryRunAnswer,
+  type EarlierManifest,
+  type FoundDependents,
+  type Hearing,
+  isPreflightKey,
+  type Look,
+  type ProbeAnswer,
+  RECREATION,
+} from "../../core/plan/model/look.ts";
+import type { RolloutReading } from "../../core/rollout/reading.ts";
+import type { Observed } from "../cache/cluster-cache.ts";
+import { put } from "../runtime/collections.ts";
+import { SLOW_REASON } from "../runtime/slow-requests.ts";
+import { Answers } from "./answers.ts";
+import type { QueryAnswer } from "./cluster-queries.ts";
+import { Memory } from "./memory.ts";
+
+/** A rejected dry run is repeated after this time, because its cause, such as a policy, can go away without an event. */
+const REJECTED_MS = 60_000;
+
+/** How long an unreadable commit is not asked for again. */
+const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
+
+type KeyedParts = Pick<
+  Look,
+  | "sightings"
+  | "readings"
+  | "freshlySeen"
+  | "heard"
+  | "dependents"
+  | "earlier"
+  | "dryRuns"
+  | "probes"
+  | "versions"
+  | "memory"
+>;
+
+/** The planner's input about each object: the cache, overlaid with answers to queries. It records which objects changed. */
+export class Snapshot {
+  #changed = new Set<ObjectKey>();
+  readonly #markChanged = (key: ObjectKey): void => {
+    this.#changed.add(key);
+  };
+  readonly memory = new Memory(this.#markChanged);
+  readonly #earlier = new Answers<string, EarlierManifest>(this.#markChanged);
+  readonly #dryRuns = new Answers<string, DryRunAnswer>(this.#markChanged);
+  readonly #probes = new Answers<string, ProbeAnswer>(this.#markChanged);
+  readonly #versions = new Answers<string, Sighting>(this.#markChanged);
+  readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions];
+  readonly #dependents = new Map<ObjectKey, FoundDependents>();
+  readonly #heard = new Map<ObjectKey, Hearing>();
+  readonly #sightings = new Map<ObjectKey, Sighting>();
+  readonly #readings = new Map<ObjectKey, RolloutReading>();
+  readonly #fresh = new Set<ObjectKey>();
+  /** Objects with a slow request. */
+  readonly #held = new Set<ObjectKey>();
+  /** Objects with an entry that is valid for this pass only. */
+  readonly #overlaid = new Set<ObjectKey>();
+
+  get parts(): KeyedParts {
+    return {
+      sightings: this.#sightings,
+      readings: this.#readings,
+      freshlySeen: this.#fresh,
+      heard: this.#heard,
+      dependents: this.#dependents,
+      earlier: this.#earlier.values,
+      dryRuns: this.#dryRuns.values,
+      probes: this.#probes.values,
+      versions: this.#versions.values,
+      memory: this.memory.entries,
+    };
+  }
+
+  get held(): ReadonlySet<ObjectKey> {
+    return this.#held;
+  }
+
+  /** Starts a pass: nothing is fresh any more. An object that was held keeps its dry runs, so that slow ones add up. */
+  begin(observed: Observed, nowMs: number): void {
+    for (const answers of this.#answers) answers.expire(nowMs, this.#held);
+    for (const key of [...this.#overlaid, ...observed.changed]) {
+      put(this.#sightings, key, observed.sightings.get(key));
+      put(this.#readings, key, observed.readings.get(key));
+      const heard = this.#heard.get(key);
+      if (heard?.isNow === true) this.#heard.set(key, { ...heard, isNow: false });
+      this.#changed.add(key);
+    }
+    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents]) each.clear();
+  }
+
+  takeChanged(): Set<ObjectKey> {
+    const changed = this.#changed;
+    this.#changed = new Set();
+    return changed;
+  }
+
+  /** An unreadable object is not written and opens no gate, which is what a request with an unknown outcome needs. */
+  hold(key: ObjectKey): void {
+    this.#held.add(key);
+    this.#sightings.set(key, { kind: "unreadable", reason: SLOW_REASON });
+    this.#readings.delete(key);
+    this.#fresh.add(key);
+    this.#overlay(key);
+  }
+
+  add(answer: QueryAnswer, nowMs: number): void {
+    const { object } = answer;
+    switch (answer.ask) {
+      case "object":
+        if (this.#held.has(object)) return;
+        this.#sightings.set(object, answer.value);
+        if (answer.reading !== undefined) this.#readings.set(object, answer.reading);
+        this.#fresh.add(object);
+        break;
+      case "dependents":
+        this.#dependents.set(object, answer.value);
+        break;
+      case "siblings":
+        this.#heard.set(object, { atMs: nowMs, isNow: true });
+        break;
+      case "source":
+        break;
+      case "at-version":
+        return this.#versions.set(
+          object,
+          answer.key,
+          answer.value,
+          answer.value.kind === "unreadable" ? 0 : Infinity,
+        );
+      case "dry-run":
+        return this.#dryRuns.set(
+          object,
+          answer.key,
+          answer.value,
+          isLastingRejection(answer.key, answer.value) ? nowMs + REJECTED_MS : 0,
+        );
+      case "probe":
+        return this.#probes.set(
+          object,
+          answer.key,
+          answer.value,
+          isLastingProbe(answer.key, answer.value) ? Infinity : 0,
+        );
+      case "manifest-at":
+        return this.#earlier.set(
+          object,
+          answer.key,
+          answer.value,
+          typeof answer.value === "string" ? nowMs + MISSING_MS[answer.value] : Infinity,
+        );
+    }
+    this.#overlay(object);
+  }
+
+  /** The dry run of drift that stays in place is valid until the object's next version. */
+  keepDriftAnswers(object: ObjectKey): void {
+    this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
+  }
+
+  /** The other stacks have to be asked again after each commit. */
+  forgetSiblings(): void {
+    for (const key of this.#heard.keys()) this.#changed.add(key);
+    this.#heard.clear();
+  }
+
+  forget(object: ObjectKey): void {
+    for (const answers of this.#answers) answers.forget(object);
+  }
+
+  #overlay(key: ObjectKey): void {
+    this.#overlaid.add(key);
+    this.#changed.add(key);
+  }
+}
+
+/** An accepted dry run and a rejected preflight go into the object's memory instead. */
+function isLastingRejection(key: string, answer: DryRunAnswer): boolean {
+  return answer.kind === "refused" && answer.refusal.retry !== "after-wait" && !isPreflightKey(key);
+}
+
+/** A probe that leads to a delete must be fresh. */
+function isLastingProbe(key: string, answer: ProbeAnswer): boolean {
+  return (answer.kind === "clean" || answer.retry !== "after-wait") && !key.startsWith(RECREATION);
+}

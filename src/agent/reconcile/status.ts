@@ -1,0 +1,107 @@
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { explainUnlistable } from "../../core/messages/errors.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import { describeDeclined } from "../../core/offer/tracking.ts";
+import type { Look } from "../../core/plan/model/look.ts";
+import { describeFights } from "../../core/report/entries/drift.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
+import { type PassSummary, StatusSummarizer } from "../../core/status/summary.ts";
+import { findLeftFights } from "../../core/status/waits.ts";
+import type { Execution } from "../apply/executor.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { PlannerState } from "../planning/planner-state.ts";
+import type { PullRequestPublisher } from "../publish/pull-requests.ts";
+import { reuse } from "../runtime/collections.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly source: SourceTracker;
+  readonly state: Pick<StateStore, "suspension">;
+  readonly errors: Pick<StackErrors, "list">;
+  readonly cache: Pick<ClusterCache, "kinds">;
+  readonly planning: Pick<PlannerState, "memory">;
+  readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
+}
+
+/** The status of a stack. It keeps its identity while nothing in it changes, so readers can skip their work. */
+export class StatusTracker {
+  readonly #parts: Parts;
+  readonly #summarizer = new StatusSummarizer();
+  #current: StackStatus;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#current = emptyStatus(parts.setup.config.name);
+  }
+
+  get current(): StackStatus {
+    return this.#current;
+  }
+
+  /** Continues from a stored status, which says since when each condition has held. */
+  restore(stored: StackStatus): void {
+    this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
+  }
+
+  /** For a pass without a complete plan. The objects keep their last known state. */
+  markUnknown(details: Partial<StackStatus> = {}): void {
+    this.#current = reuse(this.#current, { ...this.#current, ...details, inSync: false });
+  }
+
+  summarize(look: Look, execution: Execution, isPreview: boolean): Omit<PassSummary, "status"> {
+    const {
+      cache,
+      errors,
+      planning,
+      pullRequests: { proposal },
+      setup,
+      source,
+      state,
+    } = this.#parts;
+    const { plan } = execution;
+    const nowMs = setup.ports.clock.now();
+    const stale = cache.kinds.findStale();
+    const { status, ...found } = this.#summarizer.summarize({
+      ...execution,
+      isPreview,
+      // A preview shows what would be done, not what was reverted earlier.
+      previous: isPreview ? { ...this.#current, drift: [] } : this.#current,
+      tip: source.tip,
+      problems: source.problems,
+      lints: [
+        ...(source.active?.lints ?? []),
+        ...explainUnlistable(look.unlistable.keys()),
+        ...stale,
+      ],
+      leftOut: source.active?.leftOut ?? [],
+      suspension: state.suspension,
+      refusals: errors.list(),
+      pullRequest: proposal.pullRequest,
+      declined: describeDeclined(proposal.book, { offerMs: setup.offerRules.offerMs, timeText }),
+      fights: describeFights(planning.memory.fights, {
+        left: findLeftFights(plan),
+        rules: setup.rules.fights,
+        nowMs,
+        timeText,
+      }),
+      cycles: look.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
+      writes: this.#current.writes + execution.writes,
+      now: timeText(nowMs),
+    });
+    const { objects, refusals, lints } = status;
+    this.#current = reuse(this.#current, {
+      ...status,
+      ...source.inputs.secrets.maskMessages({ objects, refusals, lints }),
+      inSync: status.inSync && stale.length === 0 && source.isCurrent(plan.revision),
+    });
+    return found;
+  }
+}
+
+function timeText(epochMs: number): string {
+  return new Date(epochMs).toISOString();
+}

@@ -1,0 +1,56 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { StackSetup } from "./setup.ts";
+
+type Service = "source" | "cluster" | "ledger" | "forge";
+
+/** The current error of each service that a stack uses. Errors of single objects are part of the plan. */
+export class StackErrors {
+  readonly #setup: StackSetup;
+  readonly #errors = new Map<Service, RefusalStatus>();
+
+  constructor(setup: StackSetup) {
+    this.#setup = setup;
+  }
+
+  /** Logs the error unless it is the current one. @returns whether it is new. */
+  set(service: Service, { code, message }: Pick<RefusalStatus, "code" | "message">): boolean {
+    const isNew = this.#errors.get(service)?.message !== message;
+    if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
+    this.#errors.set(service, { id: "", code, message });
+    return isNew;
+  }
+
+  /** @returns whether there was an error. */
+  clear(service: Service): boolean {
+    return this.#errors.delete(service);
+  }
+
+  get(service: Service): RefusalStatus | undefined {
+    return this.#errors.get(service);
+  }
+
+  has(service: Service): boolean {
+    return this.#errors.has(service);
+  }
+
+  list(): readonly RefusalStatus[] {
+    return [...this.#errors.values()];
+  }
+}
+
+/** Logs an API error instead of throwing it. */
+export async function orWarning<Result>(
+  log: LogPort,
+  stack: string,
+  request: () => Promise<Result>,
+): Promise<Result | undefined> {
+  try {
+    return await request();
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    log.warn(error.message, { stack, code: error.code });
+    return undefined;
+  }
+}

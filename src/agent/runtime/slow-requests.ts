@@ -1,0 +1,107 @@
+import { AgentError } from "../../core/base/errors.ts";
+import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { StackSetup } from "./setup.ts";
+import { Timer } from "./timers.ts";
+import type { Watchdog } from "./watchdog.ts";
+import type { WorkQueue } from "./work-queue.ts";
+
+/** How long a pass waits for one request before it continues without that object. */
+const SLOW_MS = 3_000;
+
+export const SLOW_REASON = "the API server has not answered a request for it yet";
+
+/** With this many requests in the background the server as a whole is slow, and the pass waits for it. */
+const BACKGROUND_MAX = 64;
+
+interface Request<Result> {
+  /** The objects to hold while the request runs in the background. */
+  readonly keys: readonly ObjectKey[];
+  readonly send: () => Promise<Result>;
+  readonly onLate?: (result: Result, durationMs: number) => void;
+  readonly waitMs?: number | undefined;
+}
+
+/** Moves slow requests to the background, so that they hold only their own objects. */
+export class SlowRequests {
+  readonly #setup: StackSetup;
+  readonly #queue: WorkQueue;
+  readonly #watchdog: Watchdog;
+  readonly #background = new Map<Promise<void>, readonly ObjectKey[]>();
+  readonly #internalErrors: unknown[] = [];
+  #isEnabled = false;
+
+  constructor(setup: StackSetup, queue: WorkQueue, watchdog: Watchdog) {
+    this.#setup = setup;
+    this.#queue = queue;
+    this.#watchdog = watchdog;
+  }
+
+  /** Only a loop can use a late result. A single pass waits for every request. */
+  get isEnabled(): boolean {
+    return this.#isEnabled;
+  }
+
+  get heldKeys(): readonly ObjectKey[] {
+    return [...this.#background.values()].flat();
+  }
+
+  enable(): void {
+    this.#isEnabled = true;
+  }
+
+  /** Waits for the background requests, each of which ends at its own time-out. */
+  async disable(): Promise<void> {
+    this.#isEnabled = false;
+    await Promise.all(this.#background.keys());
+    this.throwInternalError();
+  }
+
+  throwInternalError(): void {
+    if (this.#internalErrors.length > 0) throw this.#internalErrors.shift();
+  }
+
+  /** @returns `undefined` if the request went to the background. */
+  async run<Result>(request: Request<Result>): Promise<Result | undefined> {
+    if (!this.#isEnabled) return request.send();
+    const { clock } = this.#setup.ports;
+    const startedAtMs = clock.now();
+    const response = request.send();
+    const timer = new Timer(clock);
+    try {
+      return await new Promise<Result | undefined>((resolve, reject) => {
+        response.then(resolve, reject);
+        timer.set(request.waitMs ?? SLOW_MS, () => {
+          if (this.#background.size >= BACKGROUND_MAX) return;
+          this.#detach(
+            request.keys,
+            response.then((result) => request.onLate?.(result, clock.now() - startedAtMs)),
+          );
+          resolve(undefined);
+        });
+      });
+    } finally {
+      timer.stop();
+      this.#watchdog.noteProgress("reconcile");
+    }
+  }
+
+  #detach(keys: readonly ObjectKey[], response: Promise<void>): void {
+    const { config, ports } = this.#setup;
+    const [id] = keys;
+    if (id !== undefined)
+      ports.log.info("a request is slow; continuing with the other objects", {
+        stack: config.name,
+        id,
+      });
+    const done = response
+      .catch((error: unknown) => {
+        // The next pass repeats a request that failed with an API error.
+        if (!(error instanceof AgentError)) this.#internalErrors.push(error);
+      })
+      .finally(() => {
+        this.#background.delete(done);
+        this.#queue.requestPass();
+      });
+    this.#background.set(done, keys);
+  }
+}

@@ -1,0 +1,113 @@
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import type { Desired, Sibling } from "../../core/plan/model/look.ts";
+import { isAtRest } from "../../core/status/rest.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { LeaderElector } from "../leader/elector.ts";
+import { put } from "../runtime/collections.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import { pause } from "../runtime/timers.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+
+/** What the stacks of one process see of each other. */
+export interface RegisteredStack {
+  readonly source: Pick<SourceTracker, "tip" | "active" | "fetch" | "activate">;
+  readonly cache: Pick<ClusterCache, "readings" | "version">;
+  readonly elector: Pick<LeaderElector, "isLeader">;
+  readonly state: Pick<StateStore, "allowsWrites">;
+  readonly errors: Pick<StackErrors, "has">;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly status: StackStatus;
+  readonly hasFinished: boolean;
+}
+
+/** What a stack's last pass waited for. */
+export interface Waits {
+  readonly stacks: ReadonlySet<string>;
+  /** Orphans that would have been pruned but for these objects. */
+  readonly orphans: Sibling["waiting"];
+}
+
+/** How long to wait for the first observation of a stack that started at the same time. */
+const FIRST_OBSERVATION_WAIT_MS = 20_000;
+
+const POLL_MS = 50;
+
+/** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
+export class StackRegistry {
+  readonly #stacks = new Map<string, RegisteredStack>();
+  readonly #waits = new Map<string, Waits>();
+  /** By stack: the progress of each awaited stack at the last requeue. */
+  readonly #notified = new Map<string, Map<string, string>>();
+
+  readonly #keys = new WeakMap<Desired, ReadonlySet<ObjectKey>>();
+
+  /** The keys of a revision, computed once for all stacks. */
+  keysOf(desired: Desired): ReadonlySet<ObjectKey> {
+    const keys =
+      this.#keys.get(desired) ?? new Set(desired.manifests.map(({ id }) => objectKey(id)));
+    this.#keys.set(desired, keys);
+    return keys;
+  }
+
+  get(name: string): RegisteredStack | undefined {
+    return this.#stacks.get(name);
+  }
+
+  add(name: string, stack: RegisteredStack): void {
+    this.delete(name);
+    this.#stacks.set(name, stack);
+    this.#notified.set(name, new Map());
+  }
+
+  delete(name: string): void {
+    for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
+  }
+
+  /** `undefined` until the stack's first pass has ended. */
+  waitsOf(name: string): Waits | undefined {
+    return this.#waits.get(name);
+  }
+
+  /** Only progress requeues the waiting stacks. Otherwise two that wait for each other would never stop. */
+  notePass(name: string, waits: Waits | undefined): void {
+    const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
+    this.#waits.set(name, own);
+    const stack = this.#stacks.get(name);
+    const waiters = [...this.#waits].filter(([, { stacks }]) => stacks.has(name));
+    if (stack === undefined || waiters.length === 0) return;
+    const { source, status, cache } = stack;
+    const progress = JSON.stringify([
+      source.tip,
+      status.revision,
+      isAtRest(status),
+      cache.version,
+      ...own.orphans,
+    ]);
+    for (const [waiter] of waiters) {
+      const notified = this.#notified.get(waiter);
+      if (notified !== undefined && put(notified, name, progress))
+        this.#stacks.get(waiter)?.queue.requestPass();
+    }
+  }
+
+  /** Whether a stack waits for another that is still making progress. */
+  isWaitingForProgress(name: string): boolean {
+    return [...(this.#waits.get(name)?.stacks ?? [])].some((awaited) => {
+      const other = this.#stacks.get(awaited);
+      return other !== undefined && other.elector.isLeader && !other.hasFinished;
+    });
+  }
+
+  async waitForFirstObservation(name: string, clock: ClockPort): Promise<void> {
+    const stack = this.#stacks.get(name);
+    const deadlineMs = clock.now() + FIRST_OBSERVATION_WAIT_MS;
+    while (clock.now() < deadlineMs && !this.#waits.has(name)) {
+      if (stack?.elector.isLeader !== true || stack.cache.readings !== undefined) return;
+      await pause(clock, POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,15 @@
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+
+/** Gives the stack's Lease to this process or to another. */
+export function setLeader({ elector }: Reconciler, isLeader: boolean): void {
+  elector.observe(
+    isLeader
+      ? { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER }
+      : { kind: "taken", holder: "other", expiresAtMs: 0 },
+  );
+}
+
+/** Lets the Lease run out without another process taking it. */
+export function expireLease({ elector, setup }: Reconciler): void {
+  elector.observe({ kind: "held", renewBeforeMs: setup.ports.clock.now() });
+}
