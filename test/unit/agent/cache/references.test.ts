@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { References } from "../../../../src/agent/cache/references.ts";
+import { indexRevision } from "../../../../src/agent/cache/revision-index.ts";
+import { describeUnseenSources } from "../../../../src/core/restart/source-report.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { manifest } from "../../../support/plan/graph-builders.ts";
+import { desiredOf } from "../../../support/plan/look-builder.ts";
+
+const NO_KEYS = { keys: undefined, reason: "" };
+
+/** Workloads that ask for restarts, each with 100 Secrets of its own. */
+function askers(count: number): ReturnType<typeof desiredOf> {
+  return desiredOf(
+    Array.from({ length: count }, (_, at) => {
+      const names = Array.from(
+        { length: 100 },
+        (__, index) => `{ secretRef: { name: s-${at}-${index} } }`,
+      );
+      return manifest(`Deployment.apps/shop/web-${at}`, {
+        annotations: { "lockstep.dev/restart": "on" },
+        spec: `{ template: { spec: { containers: [{ name: web, image: web, envFrom: [${names.join(", ")}] }] } } }`,
+      });
+    }),
+  );
+}
+
+test.each([
+  { count: 5, named: 500, told: [] },
+  {
+    count: 6,
+    named: 500,
+    told: [expect.stringContaining("changes to 100 of them do not restart pods")],
+  },
+])(
+  "of the Secrets that $count workloads ask for $named are followed one by one, and the rest is said once for a revision",
+  ({ count, named, told }) => {
+    const { stack, warnings } = openFakeStack();
+    const desired = askers(count);
+    const references = new References(stack.setup, stack.cache.watches);
+    references.select(indexRevision(desired, stack.setup));
+    const followed = references.selections.filter(({ name }) => name !== "");
+    expect(followed).toHaveLength(named);
+    const lints = describeUnseenSources(references.view(NO_KEYS));
+    expect(
+      lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
+    ).toEqual(told);
+    expect(warnings).toEqual(told);
+  },
+);
