@@ -10,7 +10,9 @@ export function findChangedKeys(before: Look, after: Look): ReadonlySet<ObjectKe
   const keys = keyedParts(after).flatMap((part, index) =>
     findDifferentKeys(known[index] ?? new Map<string, unknown>(), part),
   );
-  return new Set(keys.map((key) => keyFrom(subjectOf(key) ?? key)));
+  // No object can have read a manifest of the commit that is only now becoming active.
+  const read = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
+  return new Set(read.map((key) => keyFrom(subjectOf(key) ?? key)));
 }
 
 function keyedParts(look: Look): readonly ReadonlyMap<string, unknown>[] {

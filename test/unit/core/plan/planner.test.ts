@@ -1,11 +1,15 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
+import type { ObjectKey } from "../../../../src/core/object/object-id.ts";
+import type { Sighting } from "../../../../src/core/object/sighting.ts";
 import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../src/core/plan/model/look.ts";
 import { manifestAtKey } from "../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../src/core/plan/plan-pass.ts";
 import { Planner } from "../../../../src/core/plan/planner.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
+import { emptyStatus } from "../../../../src/core/status/empty-status.ts";
+import { StatusSummarizer } from "../../../../src/core/status/summary.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
@@ -21,6 +25,7 @@ import {
   rulesOf,
 } from "../../../support/plan/look-builder.ts";
 import { findChangedKeys } from "../../../support/plan/look-changes.ts";
+import { passRecord } from "../../../support/plan/plan-builder.ts";
 import { planLines } from "../../../support/plan/plan-lines.ts";
 
 const ID = "ConfigMap/shop/a";
@@ -124,3 +129,112 @@ function edited(): JsonObject {
 function cloned({ digest, ...look }: Look): Look {
   return { ...structuredClone(look), digest };
 }
+
+/** Notes which objects the planner looks up. */
+class WatchedMap<Value> extends Map<ObjectKey, Value> {
+  readonly lookups = new Set<string>();
+
+  override get(key: ObjectKey): Value | undefined {
+    this.lookups.add(key);
+    return super.get(key);
+  }
+}
+
+describe("in a larger stack", () => {
+  const others = Array.from({ length: 20 }, (_, index) =>
+    manifest(`ConfigMap/shop/other-${index}`),
+  );
+  const held = manifest("ConfigMap/shop/held", { after: "ConfigMap/shop/missing" });
+  const orphan = manifest("ConfigMap/shop/orphan");
+  const git = [a, held, ...others];
+
+  function settle(): { planner: Planner; look: Look; sightings: WatchedMap<Sighting> } {
+    const applied = [a, orphan, ...others].map((each) => appliedAt(each, NEW));
+    const first = decide(
+      lookOf({ git, live: applied, absent: ["ConfigMap/shop/missing"], unparsed: ["x.yaml"] }),
+    );
+    const sightings = new WatchedMap(first.look.sightings);
+    const look = {
+      ...first.look,
+      sightings,
+      memory: learnOutcomes(first.plan, new Map(), first.look),
+    };
+    const planner = new Planner();
+    expect(planner.plan(look, "all").active.map(({ ref }) => ref.id.name)).toEqual(["held"]);
+    sightings.lookups.clear();
+    return { planner, look, sightings };
+  }
+
+  test("an event replans neither objects at rest nor held ones", () => {
+    const { planner, look, sightings } = settle();
+    sightings.set(keyFrom(ID), { kind: "present", object: edited() });
+    const plan = planner.plan({ ...look, nowMs: look.nowMs + 1 }, new Set([keyFrom(ID)]));
+    expect([...sightings.lookups]).toEqual([ID]);
+    expect(plan.questions.map(({ ask }) => ask)).toEqual(["dry-run"]);
+  });
+
+  test("a commit skips unchanged objects at rest, and needs no checkout of the previous one", () => {
+    const { planner, look, sightings } = settle();
+    const next = { ...look, desired: desiredOf([a2, held, ...others], OLD) };
+    const plan = planner.plan(next, new Set());
+    expect([...sightings.lookups].filter((key) => key.includes("other"))).toEqual([]);
+    expect(plan.questions).toEqual([]);
+    expect(planner.get(keyFrom(ID))?.step).toMatchObject({ why: "change", revision: OLD });
+    expect(planner.plan(next, new Set(sightings.keys())).objects).toBe(plan.objects);
+  });
+
+  test("the status of unchanged objects keeps its identity", () => {
+    const { planner, look } = settle();
+    const summarizer = new StatusSummarizer();
+    let previous = emptyStatus("shop");
+    const [first, same, changed] = [
+      look,
+      look,
+      { ...look, desired: desiredOf([a2, held, ...others], OLD) },
+    ].map((each) => {
+      previous = summarizer.summarize(
+        passRecord(planner.plan(each, new Set()), { previous }),
+      ).status;
+      return previous.objects;
+    });
+    expect(same).toBe(first);
+    expect(changed?.filter((each) => first?.includes(each) === false).map(({ id }) => id)).toEqual([
+      ID,
+    ]);
+  });
+});
+
+describe("an unreadable object", () => {
+  const seen = { [ID]: { kind: "unreadable", reason: "the request is slow" } } as const;
+
+  test("holds only itself and its dependents", () => {
+    const git = [a, manifest("ConfigMap/shop/b"), manifest("ConfigMap/shop/c", { after: ID })];
+    const { plan } = decide(lookOf({ git, seen }));
+    expect(plan.objects.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
+      "hold a",
+      "apply b",
+      "hold c",
+    ]);
+  });
+
+  test("holds the pruning of what its live version may still use", () => {
+    const web = "Deployment.apps/shop/web";
+    const { plan } = decide(
+      lookOf({ git: [manifest(web)], live: [live], seen: { [web]: seen[ID] } }),
+    );
+    expect(plan.orphans.map(({ action }) => action)).toEqual(["hold"]);
+  });
+
+  test("that is an orphan stays in the plan, and holds the orphans that it may depend on", () => {
+    const b = manifest("ConfigMap/shop/b");
+    const look = lookOf({
+      git: [b],
+      live: [live, appliedAt(b, NEW), appliedAt(manifest("ConfigMap/shop/c"))],
+      seen,
+    });
+    expect(decide(look).plan.orphans.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
+      "hold c",
+      "hold a",
+    ]);
+  });
+});

@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { learnChanges } from "../../src/core/plan/memory.ts";
+import { emptyStatus } from "../../src/core/status/empty-status.ts";
+import { StatusSummarizer, summarizePass } from "../../src/core/status/summary.ts";
+import { takeDice } from "../simulation/dice.ts";
+import { checkedPlanner, decide } from "../support/plan/decide.ts";
+import { passRecord } from "../support/plan/plan-builder.ts";
+import { RandomStack } from "../support/plan/random-stack.ts";
+import { suiteSize } from "../support/runner/soak.ts";
+
+const SEEDS = Array.from({ length: suiteSize({ sample: 60, soak: 600 }) }, (_, seed) => seed);
+const PASSES = 40;
+
+test.each(SEEDS)(
+  "incremental and full planning agree on plan, memory and status (seed %i)",
+  (seed) => {
+    const stack = new RandomStack(takeDice(seed));
+    const replan = checkedPlanner();
+    const summarizer = new StatusSummarizer();
+    let previous = emptyStatus("shop");
+    for (let pass = 0; pass < PASSES; pass += 1) {
+      stack.changeSomething();
+      const { plan, look } = decide(stack.observe(), { live: stack.live }, replan);
+      if (plan.questions.length > 0) continue;
+      const results = stack.execute(plan, look);
+      const everything = { ...plan, active: plan.objects };
+      expect(learnChanges(plan, results, look)).toEqual(learnChanges(everything, results, look));
+      const record = passRecord(plan, {
+        results,
+        previous,
+        now: new Date(look.nowMs).toISOString(),
+      });
+      previous = summarizer.summarize(record).status;
+      expect(previous).toEqual(summarizePass({ ...record, plan: everything }).status);
+    }
+  },
+);
