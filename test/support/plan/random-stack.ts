@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../../src/core/base/control-keys.ts";
 import { readHooks } from "../../../src/core/manifest/hook-annotations.ts";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { valueAt } from "../../../src/core/object/json.ts";
+import { textAt, valueAt } from "../../../src/core/object/json.ts";
 import { generationOf } from "../../../src/core/object/live-object.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";

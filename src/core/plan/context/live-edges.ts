@@ -121,7 +121,11 @@ function findOutsiderEdges(world: World): readonly Edge[] {
   const seen = world.select(selectUnmanaged).values();
   const found = [...dependents.values()]
     .flatMap(({ objects }) => objects)
-    .filter((object) => !cases.has(objectKey(idOf(object))));
+    .filter((object) => {
+      const item = cases.get(objectKey(idOf(object)));
+      // This list is the only source for the live references of an unreadable object.
+      return item === undefined || item.sighting?.kind === "unreadable";
+    });
   const outsiders = [...seen, ...found];
   if (outsiders.length === 0) return [];
   const { manifests } = desired;

@@ -22,6 +22,7 @@ import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
 import { findLiveDependents } from "./dependents.ts";
 import { findPruneBrake } from "./limit.ts";
 import { askOnce, findSiblingUse, findUnheard } from "./siblings.ts";
+import { findUnreadableHold, holdUnreadable } from "./unreadable.ts";
 import { findUnsettled } from "./unsettled.ts";
 import { findOrphanWaits, type Needs } from "./waits.ts";
 
@@ -51,7 +52,10 @@ export function decidePrune(world: World): readonly OrphanPlan[] {
   const orphans = findOrphans(world);
   // Graphs of all that lives are not made for claims that stay for years.
   const scene = once(() => describeScene(orphans, world));
-  return orphans.map((orphan) => decideStanding(orphan, world) ?? decideFree(orphan, scene()));
+  return [
+    ...orphans.map((orphan) => decideStanding(orphan, world) ?? decideFree(orphan, scene())),
+    ...holdUnreadable(world),
+  ];
 }
 
 function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
@@ -73,7 +77,7 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
       );
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
-    stop: findStop(world) ?? dependents.problem ?? findHookHold(world),
+    stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem ?? findHookHold(world),
     unsettled: once(() => findUnsettled(world, byKey)),
     brake: findBrake(going, world),
   };

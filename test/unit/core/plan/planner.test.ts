@@ -23,6 +23,7 @@ import {
   OLD,
   readingOf,
   rulesOf,
+  runningAt,
 } from "../../../support/plan/look-builder.ts";
 import { findChangedKeys } from "../../../support/plan/look-changes.ts";
 import { passRecord } from "../../../support/plan/plan-builder.ts";
@@ -220,9 +221,30 @@ describe("an unreadable object", () => {
   test("holds the pruning of what its live version may still use", () => {
     const web = "Deployment.apps/shop/web";
     const { plan } = decide(
-      lookOf({ git: [manifest(web)], live: [live], seen: { [web]: seen[ID] } }),
+      lookOf({
+        git: [manifest(web)],
+        live: [live, appliedAt(manifest(web), NEW)],
+        seen: { [web]: seen[ID] },
+      }),
     );
     expect(plan.orphans.map(({ action }) => action)).toEqual(["hold"]);
+  });
+
+  test("holds the downgrade of a target that only its live version names", () => {
+    const es = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
+    const kb = "Kibana.kibana.k8s.elastic.co/shop/kb";
+    const target = manifest(es, { spec: "version: 9.1.0" });
+    const dependent = appliedAt(
+      manifest(kb, { spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }" }),
+    );
+    const look = lookOf({
+      git: [es, kb].map((id) => manifest(id, { spec: "version: 9.0.0" })),
+      before: [target],
+      live: [runningAt(target, OLD, "9.1.0")],
+      seen: { [kb]: seen[ID] },
+    });
+    const { plan } = decide(look, { dependents: { objects: [dependent], unseen: [] } });
+    expect(plan.objects[0]?.blockers).toMatchObject([{ to: { name: "kb" }, reason: "Unreadable" }]);
   });
 
   test("that is an orphan stays in the plan, and holds the orphans that it may depend on", () => {
