@@ -7,7 +7,9 @@ import { type Party } from "../../../../../src/core/rollout/party.ts";
 import { edgeBetween, partyOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
 function running(version: string): Party {
-  return partyOf(workload("Deployment", version, { pods: [{ version }] }));
+  return partyOf(
+    workload("Deployment", version, { pods: [{ version }, { version }, { version }] }),
+  );
 }
 
 function reasonOf({ blockers }: GateFinding): string {
