@@ -41,7 +41,9 @@ export function chunksOf(part: number): readonly SeedRange[] {
 export async function playSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
   const faults: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
-    const end = await new Story(seed, { isTraced: false }).play();
+    const end = await new Story(seed, { isTraced: false }).play().catch((cause: unknown) => {
+      throw new Error(`seed ${seed} threw`, { cause });
+    });
     for (const fault of end.faults) faults.push(`seed ${seed}: ${fault}`);
     if (end.faults.length > 0) faults.push(...(await traceOnce(seed, faults.length)));
   }

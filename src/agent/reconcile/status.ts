@@ -30,10 +30,14 @@ interface Parts {
 /** The status of a stack. It keeps its identity while nothing in it changes, so readers can skip their work. */
 export class StatusTracker {
   readonly #parts: Parts;
-  readonly #summarizer = new StatusSummarizer();
+  readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
 
-  constructor(parts: Parts) {
+  constructor(
+    parts: Parts,
+    summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
+  ) {
+    this.#summarizer = summarizer;
     this.#parts = parts;
     this.#current = emptyStatus(parts.setup.config.name);
   }

@@ -169,7 +169,11 @@ function besidesOf(
 
 /** A revision with its graph, in the given order. */
 export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desired {
-  return { revision, manifests, graph: buildGraph({ manifests, associations: [] }) };
+  return {
+    revision,
+    manifests,
+    graph: buildGraph({ manifests, associations: RULES.associations }),
+  };
 }
 
 /** Memory of some objects, by id. */

@@ -1,8 +1,9 @@
+import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
 import { CONTROL_KEYS } from "../../../src/core/base/control-keys.ts";
 import { readHooks } from "../../../src/core/manifest/hook-annotations.ts";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { textAt, valueAt } from "../../../src/core/object/json.ts";
+import { valueAt } from "../../../src/core/object/json.ts";
 import { generationOf } from "../../../src/core/object/live-object.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
@@ -10,7 +11,6 @@ import { learnOutcomes } from "../../../src/core/plan/memory.ts";
 import type { Desired, Look, StackRules } from "../../../src/core/plan/model/look.ts";
 import { manifestAtKey } from "../../../src/core/plan/model/look.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
-import type { ContentKeys } from "../../../src/core/restart/content-keys.ts";
 import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
 import type { StepResult } from "../../../src/core/status/summary.ts";
 import type { Dice } from "../../simulation/dice.ts";
@@ -39,10 +39,7 @@ const IDS = [
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy",
 ] as const;
 
-const KEYS: ContentKeys = {
-  digest: (object) => `k.${textAt(object, "data", "x")}`,
-  isSame: (object, written) => written === KEYS.digest(object),
-};
+const KEYS = ["a", "b"].map((letter) => contentKeys.open({ data: { k1: letter.repeat(44) } }));
 
 const AUTOSCALER = manifest("HorizontalPodAutoscaler.autoscaling/shop/web", {
   spec: "scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web }",
@@ -62,7 +59,7 @@ export class RandomStack {
   readonly #commits: Desired[] = [];
   readonly #hasWaves: boolean;
   #look: Look;
-  #keys: ContentKeys | undefined = KEYS;
+  #keys = KEYS[0];
 
   constructor(dice: Dice) {
     this.#dice = dice;
@@ -153,7 +150,7 @@ export class RandomStack {
   #changeLive(key: ObjectKey): void {
     const live = this.#live.get(key);
     const until = new Date(this.#look.nowMs + 30_000).toISOString();
-    const edit = key.startsWith("Deployment") ? { spec: { replicas: 7 } } : { data: { x: "9" } };
+    const edit = key.startsWith("Deployment") ? { spec: { replicas: 7 } } : { data: { x: "9999" } };
     const patch = this.#dice.pick<JsonObject>([
       edit,
       edit,
@@ -187,7 +184,7 @@ export class RandomStack {
         this.#siblingReadings.delete(keyOf(user)) ||
         this.#siblingReadings.set(keyOf(user), readingOf(user, "cache")),
       () => {
-        this.#keys = dice.chance(0.3) ? undefined : KEYS;
+        this.#keys = KEYS[dice.int(3)];
       },
     ])();
   }
@@ -255,7 +252,7 @@ export class RandomStack {
     };
     const content = id.startsWith("Deployment")
       ? { spec: { replicas: 0, template } }
-      : { data: { x: String(version) } };
+      : { data: { x: `100${version}` } };
     const [hook] = readHooks(bare.body);
     return { ...bare, body: { ...bare.body, ...content }, ...(hook === undefined ? {} : { hook }) };
   }

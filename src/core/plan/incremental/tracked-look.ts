@@ -50,7 +50,7 @@ export class TrackedLook {
     this.#look = look;
     Object.assign(this.view, commonFields(look));
     const changed = [...this.#copies.keys()].filter(
-      (field) => !dequal(this.#copies.get(field), unkeyedPart(look, field)),
+      (field) => !isSameValue(this.#copies.get(field), unkeyedPart(look, field)),
     );
     for (const field of changed) this.#copies.delete(field);
     return changed;
@@ -172,8 +172,19 @@ function copyContainers(value: unknown): unknown {
   if (value instanceof Map) return new Map(value);
   if (value instanceof Set) return new Set(value);
   if (Array.isArray(value)) return value.slice();
-  if (typeof value !== "object" || value?.constructor !== Object) return value;
+  if (!isPlainObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [name, copyContainers(each)]),
   );
+}
+
+/** Class instances are compared by identity, because their private fields are invisible. */
+function isSameValue(a: unknown, b: unknown): boolean {
+  if (a instanceof Map || a instanceof Set || Array.isArray(a)) return dequal(a, b);
+  if (!isPlainObject(a) || !isPlainObject(b)) return a === b;
+  return [...Object.keys(a), ...Object.keys(b)].every((name) => isSameValue(a[name], b[name]));
+}
+
+function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value?.constructor === Object;
 }
