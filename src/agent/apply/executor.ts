@@ -182,12 +182,13 @@ export class Executor {
     if ("after" in step) {
       const count = countWrites(step, outcome);
       const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
-      if (count > 0)
+      if (count > 0) {
         ports.metrics.written({
           stack: config.name,
           verb: outcome.kind === "deleted" ? "delete" : verb,
           count,
         });
+      }
     } else if (outcome.kind === "written") {
       ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
     } else if (outcome.kind === "refused") {

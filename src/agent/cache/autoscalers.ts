@@ -32,8 +32,9 @@ export class Autoscalers {
         this.#apiVersions.set(kind, apiVersion);
       }
       if (apiVersion === "") continue;
-      for (const namespace of scaledNamespaces)
+      for (const namespace of scaledNamespaces) {
         selections.push({ apiVersion, kind, namespace, labelSelector: "", name: "" });
+      }
     }
     this.#selections = selections;
     return selections;
@@ -48,8 +49,9 @@ export class Autoscalers {
       if (state === undefined) continue;
       for (const object of state.objects.values()) live.push(object);
       const isFailing = state.kind === "unreadable" || state.kind === "syncing";
-      if (isFailing && state.resourceVersion === "")
+      if (isFailing && state.resourceVersion === "") {
         unlisted.set(selection.namespace, state.reason);
+      }
     }
     return { live, unlisted };
   }

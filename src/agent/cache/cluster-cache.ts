@@ -189,8 +189,9 @@ export class ClusterCache {
       [...this.#orphans, ...this.#responses.written.keys()].some(
         (key) => scopeOfKey(key).kind === kind,
       )
-    )
+    ) {
       return true;
+    }
     try {
       return (await listMembers(ports.cluster, rules, kind)).length > 0;
     } catch (error) {
@@ -271,8 +272,9 @@ export class ClusterCache {
         kind,
         version: versionOf(apiVersion),
       });
-      if (put(this.#facts, key, reuse(this.#facts.get(key), served?.facts ?? NO_FACTS)))
+      if (put(this.#facts, key, reuse(this.#facts.get(key), served?.facts ?? NO_FACTS))) {
         this.#needsResync = true;
+      }
     }
   }
 
@@ -293,15 +295,17 @@ export class ClusterCache {
         this.#pods.keys,
         this.#references.keys,
       );
-      for (const watch of this.watches.all)
+      for (const watch of this.watches.all) {
         sources.push(watch.state().objects.keys(), watch.state().gone.keys());
+      }
     }
     const keys = this.#queue.take();
     for (const source of sources) for (const key of source) keys.add(key);
     this.#dirty.clear();
     this.#needsResync = false;
-    for (const key of keys)
+    for (const key of keys) {
       for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
+    }
     for (const key of keys) {
       const watches = this.watches.covering(key);
       const changes = [
@@ -362,8 +366,9 @@ export class ClusterCache {
       before.facts === facts &&
       isSameList(before.pods, pods) &&
       isSameList(before.replicaSets, replicaSets)
-    )
+    ) {
       return false;
+    }
     this.#readings.set(key, {
       object,
       pods,

@@ -37,8 +37,9 @@ export class DigestKeys {
     const state = watches.stateOf(this.selection);
     const secret = state?.objects.get(objectKey(this.#ref.id));
     if (secret !== undefined) return this.#open(secret);
-    if (state?.kind !== "synced")
+    if (state?.kind !== "synced") {
       return { keys: undefined, reason: state?.reason || "the digest keys have not been read yet" };
+    }
     if (!mayCreate) {
       this.#temporary ??= { data: contentKeys.make() };
       return this.#open(this.#temporary);

@@ -55,8 +55,9 @@ export class PodIndex {
         if (version === before) this.#objectsByLabel.delete(label, key);
         else this.#objectsByLabel.add(label, key);
         for (const workload of this.#workloadsByLabel.get(label)) {
-          if (isSelected(labels, this.#workloads.get(workload)?.selector ?? null))
+          if (isSelected(labels, this.#workloads.get(workload)?.selector ?? null)) {
             affected.push(workload);
+          }
         }
       }
     }
@@ -79,8 +80,9 @@ export class PodIndex {
     const found: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
     for (const each of [...this.#objectsByLabel.get(label)].toSorted(compareText)) {
       const object = this.#objects.get(each);
-      if (object === undefined || !isSelected(objectAt(object, "metadata", "labels"), selector))
+      if (object === undefined || !isSelected(objectAt(object, "metadata", "labels"), selector)) {
         continue;
+      }
       if (each.startsWith("Pod/")) found.pods.push(object);
       else if (hasReplicaSets) found.replicaSets.push(object);
     }

@@ -100,13 +100,14 @@ export class References {
       sighting.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
     );
     if (sighting.kind !== "present") this.#remembered.set(key, { isFresh: false, sighting });
-    else if (sighting.object !== undefined && isLabelled(sighting.object, rules.manager))
+    else if (sighting.object !== undefined && isLabelled(sighting.object, rules.manager)) {
       this.#remembered.delete(key);
-    else
+    } else {
       this.#remembered.set(key, {
         isFresh: false,
         sighting: { kind: "present", object: undefined },
       });
+    }
   }
 
   view(keys: Pick<SourceView, "keys" | "reason">): SourceView {

@@ -49,10 +49,12 @@ export class Responses {
     }
     const states = watches.map((each) => each.state());
     const broken = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
-    if (broken !== undefined)
+    if (broken !== undefined) {
       return { kind: "unreadable", reason: broken.reason || "its kind has not been listed yet" };
-    if (states.length > 0 && states.every(({ kind }) => kind === "not-served"))
+    }
+    if (states.length > 0 && states.every(({ kind }) => kind === "not-served")) {
       return { kind: "not-served" };
+    }
     return this.#absent.has(key) ? { kind: "absent" } : undefined;
   }
 

@@ -27,8 +27,9 @@ export class Answers<Key extends string, Value> {
     put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
     // The running pass may still need the surplus, so it expires afterwards.
     const lasting = others.filter((each) => !this.#expiring.has(each));
-    for (const old of lasting.slice(0, -PER_OBJECT_MAX))
+    for (const old of lasting.slice(0, -PER_OBJECT_MAX)) {
       this.#expiring.set(old, { object, untilMs: 0 });
+    }
     this.#onChange(object);
   }
 

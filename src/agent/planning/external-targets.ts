@@ -93,8 +93,9 @@ export class ExternalTargets {
         due.some(
           ([key, { reading }]) => !isDeepStrictEqual(reading.answer, answers.get(key)?.answer),
         )
-      )
+      ) {
         onChange();
+      }
     }
   }
 
@@ -102,8 +103,9 @@ export class ExternalTargets {
     const key = externalKey(target);
     const askedAtMs = this.#setup.ports.clock.now();
     if (!this.#targets.has(key)) {
-      if (this.#targets.size >= TARGETS_MAX)
+      if (this.#targets.size >= TARGETS_MAX) {
         return { answer: { kind: "unreachable", fault: "too-many" }, secretVersion: "" };
+      }
       // It counts against the limit while its request runs.
       this.#targets.set(key, { target, askedAtMs, reading: UNPOLLED });
     }

@@ -30,8 +30,9 @@ export class GeneratedValues {
     | undefined;
 
   noteEarlier(key: string, manifest: EarlierManifest): void {
-    if (typeof manifest !== "string" && fieldsOf(manifest).length > 0)
+    if (typeof manifest !== "string" && fieldsOf(manifest).length > 0) {
       this.#earlier.set(key, manifest);
+    }
   }
 
   /** Adds the objects whose values differ from the previous call to `changed`. */
@@ -45,8 +46,9 @@ export class GeneratedValues {
       };
     }
     const active = this.#active;
-    for (const [key, each] of this.#earlier)
+    for (const [key, each] of this.#earlier) {
       if (look.earlier.get(key) !== each) this.#earlier.delete(key);
+    }
     const objects = new Map(
       [...this.#earlier.values(), ...active.generating].map((each) => [
         each,

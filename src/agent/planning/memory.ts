@@ -56,11 +56,12 @@ export class Memory {
   restore(status: StackStatus | undefined, { endedJobs }: StackParent): void {
     if (status !== undefined) {
       for (const key of this.#entries.keys()) this.set(key, undefined);
-      for (const object of status.objects)
+      for (const object of status.objects) {
         this.#update(object.id, () => ({
           appliedRevision: object.appliedRevision,
           ownMode: ownModeOf(object),
         }));
+      }
       for (const { id, mode } of status.orphans) this.#update(id, () => ({ ownMode: mode }));
       this.#stored = EMPTY_PARENT;
     }
@@ -71,10 +72,11 @@ export class Memory {
   mergeFights(texts: FightTexts): void {
     for (const part of ["fights", "restarts"] as const) {
       if (texts[part] === this.#stored[part]) continue;
-      for (const [id, stored] of readFights(texts[part]))
+      for (const [id, stored] of readFights(texts[part])) {
         this.#update(id, (known) =>
           lastOf(stored) > lastOf(known[part]) ? { [part]: stored } : {},
         );
+      }
     }
     this.noteStored(texts);
   }

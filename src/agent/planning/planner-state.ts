@@ -111,10 +111,12 @@ export class PlannerState {
           ),
         ]);
         this.#add(answers, slow);
-        if (external.size > 0)
+        if (external.size > 0) {
           look = { ...look, external: new Map([...look.external, ...external]) };
-        if (answers.some(({ ask }) => ask === "siblings"))
+        }
+        if (answers.some(({ ask }) => ask === "siblings")) {
           look = { ...look, siblings: siblings.describe(cache.orphans) };
+        }
         plan = this.#planOnce(look);
       }
     } finally {
@@ -128,8 +130,9 @@ export class PlannerState {
     this.external.retain(plan.outside);
     for (const [key, entry] of learnChanges(plan, results, look)) this.memory.set(key, entry);
     for (const { ref, step, drifts } of plan.active) {
-      if (step === undefined && drifts.length > 0)
+      if (step === undefined && drifts.length > 0) {
         this.#snapshot.keepDriftAnswers(objectKey(ref.id));
+      }
     }
     const watched = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
     for (const key of [...this.#touched, ...this.#unmanaged.keys()]) {
@@ -145,8 +148,9 @@ export class PlannerState {
     this.#touched.clear();
     this.#blocking = findHolders(plan, look);
     // An object may change before its watch starts, and no event would report that.
-    if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id))))
+    if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id)))) {
       this.#parts.queue.requestPass();
+    }
   }
 
   #watchedByName(): readonly ObjectRef[] {
@@ -219,8 +223,9 @@ export class PlannerState {
     for (const answer of answers) {
       this.#snapshot.add(answer, nowMs);
       if (answer.ask === "source") cache.noteReference(answer.object, answer.value);
-      if (answer.ask === "object" && answer.value.kind === "absent")
+      if (answer.ask === "object" && answer.value.kind === "absent") {
         cache.noteAbsent(answer.object);
+      }
       if (answer.ask === "manifest-at") this.#generated.noteEarlier(answer.key, answer.value);
     }
     for (const key of slow) {

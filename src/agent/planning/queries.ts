@@ -21,6 +21,9 @@ const SINGLE_READS_MAX = 16;
 /** How long a slow read extends the wait for the next read of the same object. */
 const EXTENSION_MS = 120_000;
 
+/** Longer than for the API server, because earlier commits have to be fetched and rendered. */
+const GIT_WAIT_MS = 10_000;
+
 export interface QueryParts {
   readonly source: Pick<SourceTracker, "fetch" | "readEarlier">;
   readonly state: Pick<StateStore, "memberSets">;
@@ -46,8 +49,9 @@ export class Queries {
   /** Answers that arrived after their pass had continued without them. */
   takeLate(): readonly QueryAnswer[] {
     const nowMs = this.#setup.ports.clock.now();
-    for (const [key, { untilMs }] of this.#extensions)
+    for (const [key, { untilMs }] of this.#extensions) {
       if (untilMs < nowMs) this.#extensions.delete(key);
+    }
     return this.#late.splice(0);
   }
 
@@ -63,6 +67,8 @@ export class Queries {
     ];
     const slow: ObjectKey[] = [];
     const held = new Set(this.#parts.requests.heldKeys);
+    const earlier = ofType(questions, "manifest-at");
+    const unanswered = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
     const answers = await Promise.all([
       this.#readMany(isBatch ? reads : []),
       mapConcurrently(singles, this.#setup.concurrency, async (query) => {
@@ -72,11 +78,17 @@ export class Queries {
         if (answer === undefined) slow.push(objectKey(query.ref.id));
         return answer;
       }),
-      this.#askGit(ofType(questions, "manifest-at")),
+      this.#askGitInTime(
+        earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
+        slow,
+      ),
       this.#askSiblings(ofType(questions, "siblings")),
       this.#askDependents(ofType(questions, "dependents")),
     ]);
-    return { answers: answers.flat().filter((each) => each !== undefined), slow };
+    return {
+      answers: [...unanswered, ...answers.flat()].filter((each) => each !== undefined),
+      slow,
+    };
   }
 
   async #askCluster(query: ClusterQuery): Promise<QueryAnswer | undefined> {
@@ -88,12 +100,12 @@ export class Queries {
       send: async () => queryCluster(query, ports),
       onLate: (answer, durationMs) => {
         // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
-        if (isSuccessfulRead(answer))
+        if (isSuccessfulRead(answer)) {
           this.#extensions.set(key, {
             waitMs: 2 * durationMs,
             untilMs: ports.clock.now() + EXTENSION_MS,
           });
-        else this.#late.push(answer);
+        } else this.#late.push(answer);
       },
     });
   }
@@ -103,10 +115,28 @@ export class Queries {
     return [...seen].map(([object, value]) => ({ ask: "object", object, value }));
   }
 
+  async #askGitInTime(
+    queries: readonly Query<"manifest-at">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryAnswer[]> {
+    if (queries.length === 0) return [];
+    const keys = queries.map(({ ref }) => objectKey(ref.id));
+    const answers = await this.#parts.requests.run({
+      keys,
+      waitMs: GIT_WAIT_MS,
+      send: async () => this.#askGit(queries),
+      onLate: (late) => {
+        for (const each of late) this.#late.push(each);
+      },
+    });
+    if (answers === undefined) for (const key of keys) slow.push(key);
+    return answers ?? [];
+  }
+
   async #askGit(queries: readonly Query<"manifest-at">[]): Promise<readonly QueryAnswer[]> {
     const { source } = this.#parts;
     // Another process may have applied that commit because it is ahead of us. If the tip moved, this pass writes nothing.
-    if (queries.length > 0) await source.fetch();
+    await source.fetch();
     const answers: QueryAnswer[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
       const wanted = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
@@ -144,6 +174,12 @@ export function ofType<Type extends Question["ask"]>(
   ...types: readonly Type[]
 ): readonly Query<Type>[] {
   return questions.filter((each): each is Query<Type> => types.some((type) => type === each.ask));
+}
+
+/** The answer for an object that already has a slow request. */
+function asUnreachable({ ask, ref, commit, digest }: Query<"manifest-at">): QueryAnswer {
+  const object = objectKey(ref.id);
+  return { ask, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
 }
 
 function isSuccessfulRead(answer: QueryAnswer): boolean {

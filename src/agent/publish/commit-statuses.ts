@@ -38,8 +38,9 @@ export class CommitStatusPublisher {
       this.#delivery !== undefined ||
       errors.has("cluster") ||
       !elector.isLeader
-    )
+    ) {
       return;
+    }
     const next = describeCommits(status, offers.forge.limits.description).find(
       (each) => !isDeepStrictEqual(this.#sent.peek(each.commit), each),
     );

@@ -71,8 +71,9 @@ export async function recordEvents(
   await Promise.all(
     news.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
       const planned = plan.objects[status.objects.findIndex((each) => each.id === id)];
-      if (planned !== undefined)
+      if (planned !== undefined) {
         await recordEvent(setup, { regarding: regardingOf(planned), ...event });
+      }
     }),
   );
 }

@@ -119,11 +119,12 @@ export class PullRequestPublisher {
     const before = { ...this.#proposal };
     const outcome = await makeOffer(this.#update);
     this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
-    if (this.#lostRaces > LOST_RACES_MAX)
+    if (this.#lostRaces > LOST_RACES_MAX) {
       throw new SourceError(
         "lost-race",
         "its head or base branch keeps changing during the update",
       );
+    }
     if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
     if (outcome === "changed") paceOffer(this.#update, this.#now());
     await labelOffer(this.#update);
@@ -134,13 +135,15 @@ export class PullRequestPublisher {
       book !== before.book ||
       notes !== before.notes ||
       pullRequest !== before.pullRequest
-    )
+    ) {
       queue.requestPass();
+    }
     const { everyMs } = setup.config.reports;
     if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
     // People may close, merge or reopen it without a webhook.
-    else if (pullRequest !== undefined || book.some((each) => each.isDeclined))
+    else if (pullRequest !== undefined || book.some((each) => each.isDeclined)) {
       this.#schedule(everyMs);
+    }
   }
 
   #fail(error: unknown): void {
@@ -154,8 +157,9 @@ export class PullRequestPublisher {
         code: error.code,
         message: `cannot update ${subject}: ${error.message}`,
       })
-    )
+    ) {
       queue.requestPass();
+    }
     const requestedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
     this.#retryAtMs = Math.max(this.#now() + RETRY_MS, requestedMs ?? 0);
     this.#retry(this.#retryAtMs - this.#now());

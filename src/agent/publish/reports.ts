@@ -122,8 +122,9 @@ export class ReportPublisher {
           code: error.code,
           message: `the drift report is queued: ${error.message}`,
         })
-      )
+      ) {
         queue.requestPass();
+      }
       this.#branch = undefined;
       this.#retryAtMs = setup.ports.clock.now() + RETRY_MS;
       this.#schedule(RETRY_MS);
@@ -151,8 +152,9 @@ export class ReportPublisher {
     // Entries that arrived during the commit stay in the queue.
     this.#queue = forgetCommitted(this.#queue, queue);
     this.#keep(this.#decide());
-    if (commit !== undefined)
+    if (commit !== undefined) {
       ports.log.info("drift report committed", { stack: config.name, commit });
+    }
   }
 
   #keep(decision: ReportDecision): void {
@@ -183,8 +185,9 @@ export class ReportPublisher {
   }
 
   #scheduleIfWaiting(decision: ReportDecision): void {
-    if (decision.kind === "wait")
+    if (decision.kind === "wait") {
       this.#schedule(decision.untilMs - this.#context.setup.ports.clock.now());
+    }
   }
 
   #schedule(delayMs: number): void {

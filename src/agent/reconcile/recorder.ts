@@ -65,8 +65,9 @@ export class Recorder {
     }
     if (isLeader()) await this.#store(pass, isLeader);
     const isRenamed = state.memberSets.length > 1;
-    if (isRenamed && status.inSync && state.allowsWrites && !cache.hasEarlierMembers())
+    if (isRenamed && status.inSync && state.allowsWrites && !cache.hasEarlierMembers()) {
       await state.deleteEarlier(isLeader);
+    }
   }
 
   /** Writes at once what the rate limit has held back. */
@@ -121,8 +122,9 @@ export class Recorder {
 
   #texts(): Pick<StackParent, "status" | "offers" | "queue"> {
     const { pullRequests, reports, status } = this.#parts;
-    if (this.#rendered?.status !== status)
+    if (this.#rendered?.status !== status) {
       this.#rendered = { status, text: renderStatusText(status) };
+    }
     return {
       status: this.#rendered.text,
       offers: pullRequests.storedText,
@@ -142,8 +144,9 @@ export class Recorder {
     );
     if (executor.slowKeys.length > 0) return uniteScopes(seen, before);
     const kinds: string[] = [];
-    for (const kind of before.kinds)
+    for (const kind of before.kinds) {
       if (!seen.kinds.includes(kind) && (await cache.mayHaveMembers(kind))) kinds.push(kind);
+    }
     return kinds.length === 0 ? seen : uniteScopes(seen, { kinds, namespaces: before.namespaces });
   }
 

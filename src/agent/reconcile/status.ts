@@ -23,7 +23,7 @@ interface Parts {
   readonly state: Pick<StateStore, "suspension">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds">;
-  readonly planning: Pick<PlannerState, "memory">;
+  readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
 }
 
@@ -100,7 +100,11 @@ export class StatusTracker {
     this.#current = reuse(this.#current, {
       ...status,
       ...source.inputs.secrets.maskMessages({ objects, refusals, lints }),
-      inSync: status.inSync && stale.length === 0 && source.isCurrent(plan.revision),
+      inSync:
+        status.inSync &&
+        stale.length === 0 &&
+        !planning.hasSlowObjects &&
+        source.isCurrent(plan.revision),
     });
     return found;
   }

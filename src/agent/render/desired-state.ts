@@ -101,8 +101,9 @@ async function assembleEdit(
   const before = [...base.files].filter((each) => !files.has(each)).flat();
   const after = [...files].filter((each) => !base.files.has(each)).flat();
   // An edit is assembled twice, so it saves nothing when it covers most objects, as with a chart.
-  if (before.length !== after.length || after.length > base.value.manifests.length / 2)
+  if (before.length !== after.length || after.length > base.value.manifests.length / 2) {
     return undefined;
+  }
   const value = reassemble(base.value, { before, after }, { ...options, scopeOf: base.scopeOf });
   if (value === undefined) return undefined;
   const context = await readContext(base.samples, options);

@@ -8,7 +8,7 @@ import type { WorkQueue } from "./work-queue.ts";
 /** How long a pass waits for one request before it continues without that object. */
 const SLOW_MS = 3_000;
 
-export const SLOW_REASON = "the API server has not answered a request for it yet";
+export const SLOW_REASON = "a slow request for it has not been answered yet";
 
 /** With this many requests in the background the server as a whole is slow, and the pass waits for it. */
 const BACKGROUND_MAX = 64;
@@ -88,11 +88,12 @@ export class SlowRequests {
   #detach(keys: readonly ObjectKey[], response: Promise<void>): void {
     const { config, ports } = this.#setup;
     const [id] = keys;
-    if (id !== undefined)
+    if (id !== undefined) {
       ports.log.info("a request is slow; continuing with the other objects", {
         stack: config.name,
         id,
       });
+    }
     const done = response
       .catch((error: unknown) => {
         // The next pass repeats a request that failed with an API error.

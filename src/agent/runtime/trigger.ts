@@ -9,10 +9,11 @@ export class Trigger {
   }
 
   async wait(): Promise<void> {
-    if (!this.#hasFired)
+    if (!this.#hasFired) {
       await new Promise<void>((resolve) => {
         this.#waiting.push(resolve);
       });
+    }
     this.#hasFired = false;
   }
 }

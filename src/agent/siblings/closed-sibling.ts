@@ -73,8 +73,9 @@ export class ClosedSibling {
   }
 
   #warn(code: string, message: string): void {
-    if (message !== this.#lastWarning)
+    if (message !== this.#lastWarning) {
       this.#setup.ports.log.warn(message, { stack: this.#sibling.name, code });
+    }
     this.#lastWarning = message;
   }
 }

@@ -89,8 +89,9 @@ export class StackRegistry {
     ]);
     for (const [waiter] of waiters) {
       const notified = this.#notified.get(waiter);
-      if (notified !== undefined && put(notified, name, progress))
+      if (notified !== undefined && put(notified, name, progress)) {
         this.#stacks.get(waiter)?.queue.requestPass();
+      }
     }
   }
 

@@ -164,8 +164,9 @@ export class StateStore {
   /** The watch does not show the ConfigMap. If it was deleted, the next write recreates it with the known content. */
   noticeAbsence(watch: FollowingState): void {
     const known = this.#current;
-    if (known?.live !== undefined && hasCaughtUp(watch, known.live))
+    if (known?.live !== undefined && hasCaughtUp(watch, known.live)) {
       this.#current = { ...known, live: undefined };
+    }
   }
 
   /** Deletes the ConfigMaps of earlier names. Call it once no member carries such a name. */
@@ -204,11 +205,12 @@ export class StateStore {
   async #fetch(): Promise<SeenParent> {
     const seen = await this.#setup.ports.cluster.read(this.ref);
     const name = objectKey(this.ref.id);
-    if (seen.kind === "unreadable")
+    if (seen.kind === "unreadable") {
       throw new ClusterError(
         "forbidden",
         `${name}: cannot read the state ConfigMap: ${seen.reason}`,
       );
+    }
     if (seen.kind !== "present") return { live: undefined, content: await this.#rebuild() };
     if (isForeignParent(seen.object, this.#setup.rules.applySetId)) {
       throw new ClusterError(

@@ -35,11 +35,12 @@ export async function withTurn<Result>(
     onChange: () => undefined,
   });
   function check(): void {
-    if (!elector.isLeader)
+    if (!elector.isLeader) {
       throw new ClusterError(
         "conflict",
         `stack ${stack.name}: lost the Lease to ${elector.otherHolder ?? "a time-out"}`,
       );
+    }
   }
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {

@@ -1,0 +1,95 @@
+import { isDeepStrictEqual } from "node:util";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { ClusterCache, type Observed } from "../../../../src/agent/cache/cluster-cache.ts";
+import { WorkQueue } from "../../../../src/agent/runtime/work-queue.ts";
+import { CONTROL_KEYS } from "../../../../src/core/base/control-keys.ts";
+import { objectKey } from "../../../../src/core/object/object-id.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { manifest } from "../../../support/plan/graph-builders.ts";
+import { desiredOf } from "../../../support/plan/look-builder.ts";
+
+const OPTIONS = { unknownKinds: [], unmanaged: [], mayWrite: false };
+const NAME = fc.constantFrom("a", "b", "c");
+
+const CHANGE = fc.record({
+  verb: fc.constantFrom("put", "put", "remove", "commit"),
+  kind: fc.constantFrom("Deployment.apps", "ReplicaSet.apps", "Pod", "ConfigMap"),
+  name: NAME,
+  app: NAME,
+});
+
+/** A workload selects the pods of `app` and uses the ConfigMap of that name. */
+function objectOf(kind: string, name: string, app: string) {
+  const selector =
+    app === "c"
+      ? "{ matchExpressions: [{ key: app, operator: Exists }] }"
+      : `{ matchLabels: { app: ${app} } }`;
+  const template = `{ spec: { containers: [{ name: web, envFrom: [{ configMapRef: { name: ${app} } }] }] } }`;
+  return manifest(
+    `${kind}/shop/${name}`,
+    kind === "Deployment.apps" ? { spec: `{ selector: ${selector}, template: ${template} }` } : {},
+  );
+}
+
+function entries({ sightings, readings, members, sources }: Observed) {
+  const keys = [
+    ...sightings.keys(),
+    ...readings.keys(),
+    ...members,
+    ...(sources?.followed.keys() ?? []),
+  ];
+  return new Map(
+    keys.map((key) => [
+      key,
+      [sightings.get(key), readings.get(key), members.has(key), sources?.followed.get(key)],
+    ]),
+  );
+}
+
+test("a cache that follows events equals a new one, and reports each changed object", async () => {
+  const seen = { pods: 0, members: 0, references: 0 };
+  await fc.assert(
+    fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
+      const { cluster, stack } = openFakeStack({ config: ["secrets: { watch: all }"] });
+      const git = new Map([["a", objectOf("Deployment.apps", "a", "a")]]);
+      let desired = desiredOf([...git.values()]);
+      let before = entries(await stack.cache.observe(desired, OPTIONS));
+      for (const { verb, kind, name, app } of changes) {
+        const object = objectOf(kind, name, app);
+        if (verb === "remove") cluster.remove(objectKey(object.id));
+        if (verb === "commit") {
+          desired = { ...desiredOf([...git.set(name, object).values()]), graph: desired.graph };
+        }
+        if (verb === "put") {
+          const labels = {
+            app,
+            [CONTROL_KEYS.partOf]: stack.setup.rules.applySetId,
+            [CONTROL_KEYS.stack]: "shop",
+          };
+          cluster.remove(objectKey(object.id));
+          await cluster.apply({
+            ref: object,
+            body: { ...object.body, metadata: { name, namespace: "shop", labels } },
+            isDryRun: false,
+          });
+        }
+        const observed = await stack.cache.observe(desired, OPTIONS);
+        const cold = new ClusterCache(stack.setup, stack.state, new WorkQueue());
+        const [earlier, after] = [before, entries(observed)];
+        expect(after).toEqual(entries(await cold.observe(desired, OPTIONS)));
+        cold.watches.set([]);
+        const changed = [...earlier.keys(), ...after.keys()].filter(
+          (key) => !isDeepStrictEqual(earlier.get(key), after.get(key)),
+        );
+        expect(observed.changed).toEqual(new Set(changed));
+        before = after;
+        seen.pods += [...observed.readings.values()].flatMap(({ pods }) => pods).length;
+        seen.members += observed.members.size;
+        seen.references += observed.sources?.followed.size ?? 0;
+      }
+    }),
+    { numRuns: 30 },
+  );
+  expect(Math.min(...Object.values(seen))).toBeGreaterThan(30);
+});

@@ -1,0 +1,204 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { textAt } from "../../../../src/core/object/json.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/look-builder.ts";
+
+const X = "ConfigMap/shop/x";
+
+/** `z` depends on `x`; `y` is unrelated. */
+function files(value: string) {
+  return {
+    "x.yaml": configMapText("x", value),
+    "y.yaml": configMapText('"y"', value),
+    "z.yaml": configMapText("z", value, `{ lockstep.dev/after: ${X} }`),
+  };
+}
+
+async function openSynced() {
+  const fake = openFakeStack();
+  fake.source.commit(files("1"));
+  const running = runFakeStack(fake);
+  await fake.clock.pass(10_000);
+  fake.cluster.requests.length = 0;
+  return { ...fake, running };
+}
+
+/** Each matching request takes this long, and then succeeds or throws the error. */
+function delay(
+  { clock, cluster }: FakeStack,
+  request: string | RegExp,
+  delayMs: number,
+  error?: Error,
+) {
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  cluster.onRequest = async (line) => {
+    if (!new RegExp(request).test(line)) return;
+    await pause(clock, delayMs, ended.signal);
+    if (error !== undefined) throw error;
+  };
+}
+
+function live({ cluster }: FakeStack, name: string) {
+  return cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)) ?? {};
+}
+
+function values(fake: FakeStack) {
+  return ["x", "y", "z"].map((name) => textAt(live(fake, name), "data", "x") ?? "-").join("");
+}
+
+function edit(fake: FakeStack, name: string) {
+  fake.cluster.put(editObject(live(fake, name), "kubectl-edit", { data: { x: "9" } }));
+}
+
+async function inSync({ stack }: FakeStack) {
+  return [stack.status.inSync, (await stack.state.readStatus())?.inSync];
+}
+
+describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
+  test("does not delay the revert of another object, and its own revert is reported", async () => {
+    const fake = await openSynced();
+    delay(fake, request, 30_000);
+    edit(fake, "x");
+    await fake.clock.pass(1_500);
+    expect(await inSync(fake)).toEqual([false, false]);
+    edit(fake, "y");
+    await fake.clock.pass(2_500);
+    expect(values(fake)).toBe("911");
+    expect(await inSync(fake)).toEqual([false, false]);
+    expect(fake.stack.hasFinished).toBe(false);
+    await fake.clock.pass(30_000);
+    expect(values(fake)).toBe("111");
+    expect(await inSync(fake)).toEqual([true, true]);
+    expect(fake.stack.status.drift).toContainEqual(
+      expect.objectContaining({ id: X, action: "reverted" }),
+    );
+    expect(fake.cluster.requests.filter((line) => line === request)).toHaveLength(1);
+  });
+
+  test("holds its dependents during a rollout, and nothing else", async () => {
+    const fake = await openSynced();
+    delay(fake, request, 30_000);
+    fake.source.commit(files("2"));
+    await fake.clock.pass(29_000);
+    expect(values(fake)).toBe("121");
+    await fake.clock.pass(40_000);
+    expect([values(fake), ...(await inSync(fake))]).toEqual(["222", true, true]);
+  });
+
+  test("that always times out is reported, and the stack is never in sync", async () => {
+    const fake = await openSynced();
+    delay(
+      fake,
+      new RegExp(`${request}|apply ${X}`),
+      65_000,
+      new ClusterError("unreachable", "timed out"),
+    );
+    fake.running.statuses.length = 0;
+    edit(fake, "x");
+    await fake.clock.pass(300_000);
+    expect(fake.running.statuses.filter((each) => each.inSync)).toEqual([]);
+    expect(JSON.stringify(fake.running.statuses)).toContain("timed out");
+    expect(fake.stack.watchdog.stuckLoops).toEqual([]);
+    fake.cluster.onRequest = () => undefined;
+    await fake.clock.pass(130_000);
+    expect([values(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
+  });
+});
+
+test("a gate opens although every read of its target is slow", async () => {
+  const fake = await openSynced();
+  delay(fake, `read ${X}`, 5_000);
+  fake.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
+  await fake.clock.pass(4_000);
+  expect(values(fake)).toBe("121");
+  await fake.clock.pass(10_000);
+  expect(values(fake)).toBe("122");
+});
+
+test("an object that leaves Git during its slow create is pruned", async () => {
+  const fake = await openSynced();
+  delay(fake, "apply Secret/shop/s", 30_000);
+  fake.source.commit({
+    ...files("1"),
+    "s.yaml": "{ apiVersion: v1, kind: Secret, metadata: { name: s } }",
+  });
+  await fake.clock.pass(5_000);
+  fake.source.commit(files("1"));
+  await fake.clock.pass(10_000);
+  expect(await inSync(fake)).toEqual([false, false]);
+  await fake.clock.pass(30_000);
+  expect(fake.cluster.writes()).toContain("delete Secret/shop/s");
+});
+
+test("a slow delete is sent once and holds no revert", async () => {
+  const fake = await openSynced();
+  delay(fake, "delete", 30_000);
+  fake.source.commit({ ...files("1"), "z.yaml": "" });
+  await fake.clock.pass(1_000);
+  edit(fake, "y");
+  await fake.clock.pass(5_000);
+  expect([values(fake), ...(await inSync(fake))]).toEqual(["111", false, false]);
+  await fake.clock.pass(30_000);
+  expect([values(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
+  expect(fake.cluster.writes().filter((line) => line.startsWith("delete"))).toHaveLength(1);
+});
+
+test("a slow Event holds no revert", async () => {
+  const fake = await openSynced();
+  delay(fake, "event", 60_000);
+  edit(fake, "x");
+  await fake.clock.pass(500);
+  edit(fake, "y");
+  await fake.clock.pass(3_500);
+  expect(values(fake)).toBe("111");
+});
+
+test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", async () => {
+  const fake = await openSynced();
+  fake.source.onRequest = async (line) => {
+    if (line !== "blob") return;
+    fake.source.onRequest = () => undefined;
+    await pause(fake.clock, 1_000_000);
+  };
+  fake.source.commit(files("2"));
+  await fake.clock.pass(899_000);
+  expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[false, false], []]);
+  await fake.clock.pass(2_000);
+  expect(fake.stack.watchdog.stuckLoops).toEqual(["reconcile"]);
+  await fake.clock.pass(3_600_000);
+  expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[true, true], []]);
+});
+
+test("a stack whose watch has failed is not in sync", async () => {
+  const fake = await openSynced();
+  fake.cluster.unlistable.add("ConfigMap");
+  await fake.clock.pass(2_000);
+  expect(await inSync(fake)).toEqual([false, false]);
+  fake.cluster.unlistable.clear();
+  await fake.clock.pass(2_000);
+  expect(await inSync(fake)).toEqual([true, true]);
+});
+
+test("a slow read of an earlier commit holds only the objects that were applied from it", async () => {
+  const before = await openSynced();
+  const first = before.source.tip;
+  before.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
+  await before.clock.pass(10_000);
+  await before.running.stop();
+  const fake = openFakeStack({ like: before });
+  fake.source.onRequest = async (line) => {
+    if (line === `tree ${first.slice(0, 7)}`) await pause(fake.clock, 30_000);
+  };
+  edit(fake, "x");
+  edit(fake, "y");
+  runFakeStack(fake);
+  await fake.clock.pass(11_000);
+  const early = values(fake);
+  await fake.clock.pass(120_000);
+  expect([early, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
+});
