@@ -4,12 +4,13 @@ import type {
   StackConfig,
   WrittenIgnoreRule,
 } from "../../core/config/agent-config.ts";
-import { compileAllowRule, compilePattern } from "../../core/config/compile-allow-rule.ts";
+import { compileAllowRule } from "../../core/config/compile-allow-rule.ts";
 import { applySetId } from "../../core/inventory/apply-set.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../core/object/object-id.ts";
 import type { OfferRules } from "../../core/offer/tracking.ts";
 import type { Sibling, StackRules } from "../../core/plan/model/look.ts";
+import { compilePattern } from "../../core/ownership/rules/managers.ts";
 import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
@@ -109,6 +110,8 @@ export function makeSetup(
       progressDeadlineMs: stack.gates.progressDeadlineMs,
       unknownVersion: stack.gates.unknownVersion,
       allow: stack.ownership.allow.map(compileAllowRule),
+      isStrict: stack.ownership.isStrict === true,
+      people: stack.reports.people.map(compilePattern),
       revertPaths: stack.ownership.revert,
       ignore: stack.ignore.map(compileIgnoreRule),
       associations: stack.associations,

@@ -6,7 +6,7 @@ import type {
   StackStatus,
 } from "../../core/documents/status-document.ts";
 import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
-import { explainFight } from "../../core/messages/drift.ts";
+import { ALLOW_HINT, explainFight } from "../../core/messages/drift.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart } from "../../core/messages/outcomes.ts";
 import type { Line, Tone } from "../terminal/line.ts";
@@ -42,7 +42,10 @@ export function listRemarks(
     ...moreText(stack.drift.length - DRIFTS_MAX).map((text) => findingLine("drift", text, "wait")),
     ...stack.fights
       .slice(0, FIGHTS_MAX)
-      .map((each) => findingLine("fight", describeFight(each, { ...view, name }), fightTone(each))),
+      .flatMap((each) => [
+        findingLine("fight", describeFight(each, { ...view, name }), fightTone(each)),
+        ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
+      ]),
     ...(stack.restarts ?? [])
       .slice(0, RESTARTS_MAX)
       .map((each) => findingLine("restart", describeRestart(each, { ...view, name }), "faint")),

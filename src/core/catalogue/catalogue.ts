@@ -7,6 +7,7 @@ import { ROOK } from "./data/rook.ts";
 import { STRIMZI } from "./data/strimzi.ts";
 import { VOLUME_SNAPSHOTS } from "./data/volume-snapshots.ts";
 import { ZALANDO_POSTGRES } from "./data/zalando-postgres.ts";
+import { ARGO_CD } from "./delivery/argo-cd.ts";
 import { ARGO_ROLLOUTS } from "./delivery/argo-rollouts.ts";
 import { ARGO_WORKFLOWS } from "./delivery/argo-workflows.ts";
 import { FLAGGER } from "./delivery/flagger.ts";
@@ -22,6 +23,12 @@ import { CROSSPLANE } from "./operations/crossplane.ts";
 import { KEDA } from "./operations/keda.ts";
 import { OPENTELEMETRY } from "./operations/opentelemetry.ts";
 import { PROMETHEUS } from "./operations/prometheus.ts";
+import { AKS } from "./platforms/aks.ts";
+import { EKS } from "./platforms/eks.ts";
+import { GKE } from "./platforms/gke.ts";
+import { K3S } from "./platforms/k3s.ts";
+import { OPENSHIFT } from "./platforms/openshift.ts";
+import { RANCHER } from "./platforms/rancher.ts";
 import type { Integration } from "./schema/integration.ts";
 import { CERT_MANAGER } from "./security/cert-manager.ts";
 import { EXTERNAL_SECRETS } from "./security/external-secrets.ts";
@@ -30,6 +37,7 @@ import { SEALED_SECRETS } from "./security/sealed-secrets.ts";
 /** The built-in integrations. Each feature compiles its own section, and lets a stack's configuration override it. */
 export const CATALOGUE: readonly Integration[] = [
   APICAST,
+  ARGO_CD,
   ARGO_ROLLOUTS,
   ARGO_WORKFLOWS,
   CERT_MANAGER,
@@ -56,4 +64,10 @@ export const CATALOGUE: readonly Integration[] = [
   STRIMZI,
   VOLUME_SNAPSHOTS,
   ZALANDO_POSTGRES,
+  AKS,
+  EKS,
+  GKE,
+  K3S,
+  OPENSHIFT,
+  RANCHER,
 ];

@@ -104,6 +104,7 @@ export interface StackConfig {
     readonly allow: readonly WrittenAllowRule[];
     /** Paths that are otherwise never touched. */
     readonly revert: readonly string[];
+    readonly isStrict?: boolean;
   };
   readonly ignore: readonly WrittenIgnoreRule[];
   readonly fights: FightRules;
@@ -169,6 +170,9 @@ export interface WrittenAllowRule {
   readonly kinds: readonly string[];
   /** Path patterns; empty: all. */
   readonly paths: readonly string[];
+  readonly addsOnly?: boolean | undefined;
+  readonly annotation?: string | undefined;
+  readonly reason?: string | undefined;
 }
 
 /** A rule of `ignore`; `manager` as in an allow rule. */

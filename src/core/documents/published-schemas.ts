@@ -67,6 +67,7 @@ const fight = z.object({
   left: z.string().exactOptional(),
   nextRevertAt: z.string().exactOptional(),
   stopped: z.boolean().exactOptional(),
+  allow: z.array(z.string()).exactOptional(),
 });
 
 const blocker = z.object({

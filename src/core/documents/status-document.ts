@@ -252,6 +252,8 @@ export interface FightStatus {
   readonly nextRevertAt?: string;
   /** Reverts of it have ended until it was quiet for a window (`fights.onBudget: stop`). */
   readonly stopped?: boolean;
+  /** While contested: the `ownership.allow` entries that would end it, as YAML, one for each manager. */
+  readonly allow?: readonly string[];
 }
 
 export interface OrphanStatus {

@@ -5,9 +5,9 @@ import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
-import { type AllowRule, nameAllowRule } from "../ownership/rules/allow-rules.ts";
+import { type Allowance, allowChange } from "./allowed-changes.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
-import { type DriftScene, type FoundDrift, findRight, isReleased, ownersOf } from "./context.ts";
+import { type DriftScene, type FoundDrift, isReleased, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
 
 /** Where the cluster differs from what Git sets. */
@@ -21,6 +21,7 @@ export interface ChangedValues {
 export interface AllowedChange {
   readonly drift: Drift;
   readonly place: FieldPath;
+  readonly by: Allowance["by"];
 }
 
 /**
@@ -34,7 +35,7 @@ export function findChanged(scene: DriftScene): ChangedValues {
   const changes = judgedChanges(scene, shape) ?? written;
   return {
     found: unreleased(scene, changes)
-      .filter(({ path }) => findAllowing(scene, path) === undefined)
+      .filter((change) => findAllowing(scene, change) === undefined)
       .map((change) => ({
         drift: describe(scene, change),
         place: change.path,
@@ -44,10 +45,10 @@ export function findChanged(scene: DriftScene): ChangedValues {
         claims: EMPTY_SET,
       })),
     allowed: unreleased(scene, written).flatMap((change) => {
-      const rule = findAllowing(scene, change.path);
-      if (rule === undefined) return [];
-      const drift = { ...describe(scene, change), rule: nameAllowRule(rule) };
-      return [{ drift, place: change.path }];
+      const allowance = findAllowing(scene, change);
+      if (allowance === undefined) return [];
+      const drift = { ...describe(scene, change), rule: allowance.why };
+      return [{ drift, place: change.path, by: allowance.by }];
     }),
   };
 }
@@ -179,10 +180,14 @@ function takenOver(scene: DriftScene): readonly Change[] {
   });
 }
 
-/** The rule of the first of those who changed the value, when all of them may. */
-function findAllowing(scene: DriftScene, path: FieldPath): AllowRule | undefined {
-  const rules = changersOf(scene, path).map((entry) => findRight(scene, entry, path));
-  return rules.every((rule) => rule !== undefined) ? rules[0] : undefined;
+/** The allowance of the first manager that changed the value, if all of them have one. */
+function findAllowing(scene: DriftScene, change: Change): Allowance | undefined {
+  const { id, live, rules } = scene.input;
+  const context = { id, rules, object: { live, git: scene.git ?? {} } };
+  const all = changersOf(scene, change.path).map((entry) => allowChange(entry, change, context));
+  // Before the first sync, a member that Git lacks may come from an older manifest.
+  if (scene.own === undefined && all.some((each) => each?.by === "controller")) return undefined;
+  return all.includes(undefined) ? undefined : all[0];
 }
 
 function describe(scene: DriftScene, change: Change): Drift {

@@ -5,8 +5,7 @@ import { type FieldSet, ownsPath, unionAll } from "../ownership/fields/field-set
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import {
-  type AllowRule,
-  findAllowRule,
+  inferAllowance,
   isAllowed,
   type OwnershipRules,
   standingOf,
@@ -106,17 +105,12 @@ export function ownersOf(scene: DriftScene, path: FieldPath): readonly ManagerEn
   });
 }
 
-/** The rule that lets the entry hold another value than the one that Git sets there. */
-export function findRight(
-  scene: DriftScene,
-  entry: ManagerEntry,
-  path: FieldPath,
-): AllowRule | undefined {
-  const { id, rules } = scene.input;
-  return findAllowRule(entry, { id, path: formatPath(path), isSetByGit: true }, rules);
-}
-
+/** Whether the entry may own the path, as an addition or together with us. */
 export function isAllowedOwner(scene: DriftScene, entry: ManagerEntry, path: FieldPath): boolean {
-  const { id, rules } = scene.input;
-  return isAllowed(entry, { id, path: formatPath(path) }, rules);
+  const { id, live, rules } = scene.input;
+  const { git = {} } = scene;
+  return (
+    isAllowed(entry, { id, path: formatPath(path), git }, rules) ||
+    inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined
+  );
 }

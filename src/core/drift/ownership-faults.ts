@@ -18,6 +18,7 @@ import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
 import { isLetGoMark } from "../ownership/release.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
+import { findReleaseInside } from "../released/released-path.ts";
 import { attribute } from "./attribution.ts";
 import {
   type DriftScene,
@@ -89,7 +90,10 @@ function faultOf(scene: DriftScene, entry: ManagerEntry): readonly FoundDrift[] 
   const shared = intersectSets(entry.fields, scene.own?.fields ?? EMPTY_SET);
   const foreign = filterSet(
     shared,
-    (path) => !isAllowedOwner(scene, entry, path) && !isReleased(scene, formatPath(path)),
+    (path) =>
+      !isAllowedOwner(scene, entry, path) &&
+      !isReleased(scene, formatPath(path)) &&
+      findReleaseInside(scene.input.released, formatPath(path)) === undefined,
   );
   return asFault(scene, { class: "coowned", entry, paths: foreign });
 }

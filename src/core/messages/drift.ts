@@ -128,6 +128,9 @@ export function explainFight(
   return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainPace(fight)}`;
 }
 
+/** Precedes each entry of `FightStatus.allow`. */
+export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
+
 /** How reverts of it go on. */
 export function explainPace(
   fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,

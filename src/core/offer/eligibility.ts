@@ -2,7 +2,6 @@ import { showText } from "../base/masking.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath } from "../documents/redaction.ts";
 import { canonicalText, type Json } from "../object/json.ts";
-import { type ManagerPattern, matchesManager } from "../ownership/rules/allow-rules.ts";
 import type { OfferedDrift } from "./offer.ts";
 
 /** Values that differ between Git and the cluster; in the other classes an object is gone, or only the owners differ. */
@@ -26,23 +25,4 @@ export function isOfferable(drift: OfferedDrift): boolean {
 
 function isShown(place: OfferedDrift, value: Json | undefined): boolean {
   return value === undefined || canonicalText(redactValue(place, value)) === canonicalText(value);
-}
-
-/** How the names of field managers begin that a person's tool leaves behind: command lines, consoles, browsers, scripts. */
-const PEOPLE: readonly string[] = [
-  "kubectl",
-  "k9s",
-  "rancher",
-  "headlamp",
-  "lens",
-  "Mozilla",
-  "node-fetch",
-];
-
-/** Whether a person is behind a field manager, by its name and `reports.people`. */
-export function isPersonLike(manager: string, people: readonly ManagerPattern[]): boolean {
-  return (
-    PEOPLE.some((start) => manager.startsWith(start)) ||
-    people.some((pattern) => matchesManager(pattern, manager))
-  );
 }

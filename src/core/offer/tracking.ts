@@ -2,8 +2,7 @@ import { redactValue } from "../documents/redaction.ts";
 import type { DeclinedStatus } from "../documents/status-document.ts";
 import { isJsonEqual } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
-import type { ManagerPattern } from "../ownership/rules/allow-rules.ts";
-import { isPersonLike } from "./eligibility.ts";
+import { isPersonLike, type ManagerPattern } from "../ownership/rules/managers.ts";
 import {
   BOOK_MAX,
   identityOf,

@@ -12,7 +12,8 @@ import {
 } from "./fields/field-set.ts";
 import type { ManagerEntry } from "./fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
-import { isAllowed, type OwnershipRules, standingOf } from "./rules/allow-rules.ts";
+import { inferAllowance, isAllowed, type OwnershipRules, standingOf } from "./rules/allow-rules.ts";
+import type { ManagedObject } from "./rules/controller-fields.ts";
 import type { Move } from "./transfer.ts";
 
 /** Who else owns what an apply is about to take away. */
@@ -28,18 +29,21 @@ export interface CoOwners {
   readonly releases: FieldSet;
 }
 
-/**
- * Finds the co-owners of the paths that an intent drops (`findRemovedPaths`), with all that they own below such a path, and of
- * the places that would be left empty (`findHusks`); those are taken even from an allowed manager who owns nothing in them.
- * A list item that nobody who stays owns itself goes with all that is in it, so what is in it does not stay.
- */
-export function findCoOwners(input: {
+interface Removal {
   readonly id: ObjectId;
   readonly entries: readonly ManagerEntry[];
   readonly removed: FieldSet;
   readonly husks: FieldSet;
   readonly rules: OwnershipRules;
-}): CoOwners {
+  readonly object?: ManagedObject;
+}
+
+/**
+ * Finds the co-owners of the paths that an intent drops (`findRemovedPaths`), with all that they own below such a path, and of
+ * the places that would be left empty (`findHusks`); those are taken even from an allowed manager who owns nothing in them.
+ * A list item that nobody who stays owns itself goes with all that is in it, so what is in it does not stay.
+ */
+export function findCoOwners(input: Removal): CoOwners {
   const { removed, husks, rules } = input;
   if (isEmptySet(removed) && isEmptySet(husks)) return NOBODY;
   const within = input.entries
@@ -88,14 +92,13 @@ function isFilled(move: Move): boolean {
 function mayStay(
   entry: ManagerEntry,
   path: FieldPath,
-  { id, rules }: { readonly id: ObjectId; readonly rules: OwnershipRules },
+  { id, rules, removed, object }: Removal,
 ): boolean {
-  const isApart = standingOf(entry, rules) === "apart";
-  return (
-    isApart ||
-    isScaledByAutoscaler(entry) ||
-    isAllowed(entry, { id, path: formatPath(path) }, rules)
-  );
+  if (standingOf(entry, rules) === "apart" || isScaledByAutoscaler(entry)) return true;
+  if (isAllowed(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
+  // A controller keeps what it added, but not what Git had set and now drops.
+  if (object === undefined || hasPath(removed, path)) return false;
+  return inferAllowance(entry, path, { object, rules }) !== undefined;
 }
 
 /** What HorizontalPodAutoscalers, and with them KEDA, scale to: taking that resets it. */

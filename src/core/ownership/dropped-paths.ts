@@ -6,8 +6,8 @@ import {
   isEmptySet,
   sortedNodes,
 } from "./fields/field-set.ts";
-import type { FieldPath } from "./fields/path.ts";
-import { setsPath } from "./fields/resolution.ts";
+import { type FieldPath, formatPath } from "./fields/path.ts";
+import { resolvePath, setsPath } from "./fields/resolution.ts";
 
 /** The paths that we own and an intent no longer sets: what its apply takes away, unless somebody else owns them too. */
 export function findRemovedPaths(owned: FieldSet, intent: JsonObject): FieldSet {
@@ -29,5 +29,21 @@ function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
     // An item of a list is owned or not like a value.
     const own = node.element.kind === "field" ? [path] : [];
     return [...own, ...containersOf(node.children, path)];
+  });
+}
+
+/**
+ * Whether the path lies in a section, such as `spec.backup`, that a commit removes as a whole. A controller's defaults
+ * would otherwise keep the section, and the feature that it turns on, alive.
+ */
+export function isInDroppedSection(
+  path: FieldPath,
+  before: JsonObject,
+  after: JsonObject,
+): boolean {
+  if (formatPath(path.slice(0, 1)) === "/metadata") return false;
+  return path.some((_, length) => {
+    const section = path.slice(0, length);
+    return length > 1 && resolvePath(before, section).kind === "found" && !setsPath(after, section);
   });
 }

@@ -1,5 +1,5 @@
 import type { ReplaceOperation } from "fast-json-patch";
-import { type Json, type JsonObject, listAt } from "../object/json.ts";
+import { isJsonObject, type Json, type JsonObject, listAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { rebasePaths, type VersionReadings } from "./api-versions.ts";
 import {
@@ -8,12 +8,15 @@ import {
   type FieldSet,
   intersectSets,
   isEmptySet,
+  leavesOf,
   unionAll,
   unionSets,
 } from "./fields/field-set.ts";
 import { formatFieldSet } from "./fields/fields-v1.ts";
 import { isOwnEntry, type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
+import { resolvePath } from "./fields/resolution.ts";
 import { isOfMainResource } from "./rules/allow-rules.ts";
+import { isDeployTool } from "./rules/managers.ts";
 
 /** Paths that shall leave one entry and become ours. */
 export interface Move {
@@ -62,7 +65,7 @@ export function planTransfer(input: TransferInput): TransferPlan {
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], left: input.moves };
 
-  const remainders = remaindersOf(entries, pathsByIdentity(doable));
+  const remainders = remaindersOf(entries, pathsByIdentity(doable), input.live);
   const gained = unionAll([input.claims ?? EMPTY_SET, ...remainders.map((each) => each.gained)]);
   const ownRaw = changeOwn(own, gained, input);
   if (ownRaw === undefined) return { patch: [], left };
@@ -119,13 +122,24 @@ interface Change {
 function remaindersOf(
   entries: readonly ManagerEntry[],
   leaving: ReadonlyMap<string, FieldSet>,
+  live: JsonObject,
 ): readonly (Change & { readonly gained: FieldSet })[] {
   return entries.flatMap((entry) => {
     const gained = intersectSets(entry.fields, leaving.get(identityOf(entry)) ?? EMPTY_SET);
     if (isEmptySet(gained)) return [];
     const kept = differenceSets(entry.fields, gained);
-    const changed = isEmptySet(kept) ? undefined : { ...entry.raw, fieldsV1: formatFieldSet(kept) };
+    const isDropped = isEmptySet(kept) || (isDeployTool(entry) && !ownsValue(kept, live));
+    const changed = isDropped ? undefined : { ...entry.raw, fieldsV1: formatFieldSet(kept) };
     return [{ raw: entry.raw, changed, gained }];
+  });
+}
+
+/** An entry often keeps maps without their contents, such as `f:annotations: {}`, or the write-only `stringData`. */
+function ownsValue(set: FieldSet, live: JsonObject): boolean {
+  return leavesOf(set).some((path) => {
+    const found = resolvePath(live, path);
+    if (found.kind === "missing" || found.value === null) return false;
+    return path.at(-1)?.kind !== "field" || !isJsonObject(found.value);
   });
 }
 

@@ -1,4 +1,4 @@
-import { type JsonObject, objectAt, textAt } from "../object/json.ts";
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
 import { groupOf, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 
@@ -15,20 +15,35 @@ export const AUTOSCALERS = {
   keda: { group: "keda.sh", kind: "ScaledObject" },
 } as const;
 
+export const ELASTIC_AUTOSCALER = {
+  group: "autoscaling.k8s.elastic.co",
+  kind: "ElasticsearchAutoscaler",
+};
+
+/** The only kind that an ElasticsearchAutoscaler scales. */
+export const ELASTICSEARCH = { group: "elasticsearch.k8s.elastic.co", kind: "Elasticsearch" };
+
+/** An autoscaler that uses the scale subresource, or one with policies for node sets. */
+export type Scaler = ObjectKey | { readonly key: ObjectKey; readonly policies: readonly Json[] };
+
 /** Whether an object is one of these kinds. */
 export function isAutoscaler({ group, kind }: Pick<ObjectId, "group" | "kind">): boolean {
-  return Object.values(AUTOSCALERS).some((each) => each.kind === kind && each.group === group);
+  return [...Object.values(AUTOSCALERS), ELASTIC_AUTOSCALER].some(
+    (each) => each.kind === kind && each.group === group,
+  );
 }
 
 /** Which autoscalers set the replicas of an object, by the key of the object; what is no autoscaler is passed over. */
 export function indexAutoscalers(
   bodies: Iterable<JsonObject>,
-): ReadonlyMap<ObjectKey, readonly ObjectKey[]> {
-  const index = new Map<ObjectKey, readonly ObjectKey[]>();
+): ReadonlyMap<ObjectKey, readonly Scaler[]> {
+  const index = new Map<ObjectKey, readonly Scaler[]>();
   for (const body of bodies) {
     const target = findScaleTarget(body);
     if (target === undefined) continue;
-    const holder = objectKey(idOf(body));
+    const key = objectKey(idOf(body));
+    const isElastic = idOf(body).kind === ELASTIC_AUTOSCALER.kind;
+    const holder = isElastic ? { key, policies: listAt(body, "spec", "policies") } : key;
     const known = index.get(target) ?? [];
     if (!known.includes(holder)) index.set(target, [...known, holder]);
   }
@@ -39,6 +54,10 @@ export function indexAutoscalers(
 function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   const id = idOf(body);
   if (!isAutoscaler(id)) return undefined;
+  if (id.kind === ELASTIC_AUTOSCALER.kind) {
+    const cluster = textAt(body, "spec", "elasticsearchRef", "name") ?? "";
+    return objectKey({ ...ELASTICSEARCH, namespace: id.namespace, name: cluster });
+  }
   const target = objectAt(body, "spec", "scaleTargetRef");
   const name = textAt(target, "name");
   const isKeda = id.kind === AUTOSCALERS.keda.kind;

@@ -14,7 +14,8 @@ const ASKING: readonly string[] = [
   "cert-manager.io/inject-ca-from-secret",
 ];
 
-const BUNDLES: ReadonlyMap<string, string> = new Map([
+/** By kind key, where the CA bundle is. */
+export const BUNDLES: ReadonlyMap<string, string> = new Map([
   ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
   [
     "CustomResourceDefinition.apiextensions.k8s.io",

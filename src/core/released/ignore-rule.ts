@@ -1,4 +1,5 @@
-import { type ManagerPattern, nameManagers } from "../ownership/rules/allow-rules.ts";
+import { nameManagers } from "../ownership/rules/allow-rules.ts";
+import type { ManagerPattern } from "../ownership/rules/managers.ts";
 
 /** A rule of the config: what of an object others may set, whatever Git says. */
 export interface IgnoreRule {

@@ -14,14 +14,16 @@ export function describeRelease(
 ): readonly Lint[] {
   const where = `${place.file}:${place.line}:${place.column}`;
   const object = objectKey(id);
-  const set = places.map(({ path, by }) => {
-    const named = `${readablePath(formatPath(path))} of ${object}`;
-    const who =
-      by.by === "ignore"
-        ? "an ignore rule covers it"
-        : `${by.holder} sets it; remove it from the manifest`;
-    return `${named} is applied only when the object is created: ${who}`;
-  });
+  const set = places
+    .filter(({ by }) => by.isPlaceholder !== true)
+    .map(({ path, by }) => {
+      const named = `${readablePath(formatPath(path))} of ${object}`;
+      const who =
+        by.by === "ignore"
+          ? "an ignore rule covers it"
+          : `${by.holder} sets it; remove it from the manifest`;
+      return `${named} is applied only when the object is created: ${who}`;
+    });
   const whole = atomic.map(
     ({ rule, place: above }) =>
       `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,

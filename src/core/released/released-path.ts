@@ -5,13 +5,18 @@ import { matchesPattern } from "../ownership/fields/pattern.ts";
 
 /** A path of one object that we gave up: left out of every apply but the create, and no drift. */
 export interface ReleasedPath {
-  /** `pattern`: of `matchesPattern`. `place`: text of `formatPath`, with all below it. `member`: that path alone, to be let be. */
-  readonly kind: "pattern" | "place" | "member";
+  /**
+   * `pattern`: of `matchesPattern`. `place`: text of `formatPath`, with all below it. `member`: that path alone, to be let be.
+   * `copied`: a pattern that cannot be left out of an apply, so the apply repeats its live value.
+   */
+  readonly kind: "pattern" | "place" | "member" | "copied";
   readonly path: string;
   /** A controller sets it, or a rule of `ignore` names it. Only the latter is listed where it differs. */
   readonly by: "controller" | "ignore";
   /** Which controller, in words or as the id of the autoscaler; or which rule (`nameIgnoreRule`). */
   readonly holder: string;
+  /** Git gives only an empty value, which the API server may require, so there is nothing to warn about. */
+  readonly isPlaceholder?: true;
 }
 
 /** What gave the path (text of `formatPath`) up; `undefined`: nothing did. */
@@ -21,6 +26,18 @@ export function findRelease(
 ): ReleasedPath | undefined {
   if (CONTROL_PATHS.has(pathText)) return undefined;
   return released.find((each) => covers(each, pathText));
+}
+
+/** The release of a value inside the atomic list at this path. */
+export function findReleaseInside(
+  released: readonly ReleasedPath[],
+  pathText: string,
+): ReleasedPath | undefined {
+  const depth = pathText.split("/").length;
+  return released.find(
+    ({ kind, path }) =>
+      kind === "copied" && matchesPattern(path.split("/", depth).join("/"), pathText),
+  );
 }
 
 /** Without these an object would be ours no more: no rule gives them up. */
@@ -33,7 +50,7 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
 );
 
 function covers({ kind, path }: ReleasedPath, text: string): boolean {
-  if (kind === "pattern") return matchesPattern(path, text);
+  if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
   return text === path || (kind === "place" && text.startsWith(`${path}/`));
 }
 
@@ -44,7 +61,7 @@ export function explainRelease({ by, holder }: ReleasedPath): string {
 
 /** The members of a set that are released. An item that stays keeps the fields that name it. */
 export function findOwnedReleases(set: FieldSet, released: readonly ReleasedPath[]): FieldSet {
-  const givenUp = released.filter(({ kind }) => kind !== "member");
+  const givenUp = released.filter(({ kind }) => kind !== "member" && kind !== "copied");
   if (givenUp.length === 0) return EMPTY_SET;
   return filterSet(set, (path) => isGivenUp(path, givenUp));
 }

@@ -1,9 +1,10 @@
-import { isJsonList, isJsonObject, type JsonObject } from "../object/json.ts";
+import { dequal } from "dequal";
+import { isJsonList, isJsonObject, type Json, type JsonObject } from "../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
+import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
   type FieldSet,
-  hasPath,
   isLeaf,
   leavesOf,
   nodeAt,
@@ -14,19 +15,26 @@ import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manag
 import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
-import { isOfMainResource, matchesManager } from "../ownership/rules/allow-rules.ts";
+import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import { matchesManager } from "../ownership/rules/managers.ts";
+import type { Scaler } from "./autoscalers.ts";
 import { findInjectedPaths } from "./ca-injection.ts";
 import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";
+import { findGovernedPaths } from "./node-sets.ts";
+import { findFilledPlaceholders } from "./placeholders.ts";
 import type { ReleasedPath } from "./released-path.ts";
 
 /** What decides which paths are released. */
 export interface ReleaseGrounds {
   /** Autoscalers in Git and in the cluster, by what they scale (`indexAutoscalers`). */
-  readonly autoscalers: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
+  readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
   readonly unlisted: ReadonlyMap<string, string>;
   readonly ignore: readonly IgnoreRule[];
   readonly nowMs: number;
+  /** By kind key, the pointer behind the scale subresource of a CRD. */
+  readonly replicasPaths?: ReadonlyMap<string, string> | undefined;
+  readonly ownership?: OwnershipRules;
 }
 
 /** An ignore rule that cannot be kept: the server owns something above its path as a whole. */
@@ -34,6 +42,8 @@ interface AtomicPlace {
   readonly rule: string;
   /** Text of `formatPath`. */
   readonly place: string;
+  /** It is a list in which live items can be matched with Git's, so the rule works after all. */
+  readonly hasNamedItems: boolean;
 }
 
 export interface Released {
@@ -58,9 +68,10 @@ interface ReleasingObject {
 /** What concerns one object. */
 interface Causes {
   readonly rules: readonly IgnoreRule[];
-  readonly scalers: readonly ObjectKey[];
+  readonly scalers: readonly Scaler[];
   readonly injected: readonly ReleasedPath[];
   readonly isUnlisted: boolean;
+  readonly replicasPath: string | undefined;
 }
 
 /** By what Git wants, the last answer: in a converged pass ownership is not read again. */
@@ -74,10 +85,14 @@ export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): 
   const rules = grounds.ignore.filter((rule) => isFor(rule, object.id, grounds.nowMs));
   const scalers = grounds.autoscalers.get(objectKey(object.id)) ?? [];
   const isUnlisted = grounds.unlisted.has(object.id.namespace);
-  const injected = findInjectedPaths(object.id, object.body);
+  const injected = [
+    ...findInjectedPaths(object.id, object.body),
+    ...findFilledPlaceholders(object, grounds.ownership),
+  ];
   const isNothing = [rules, scalers, injected].every((each) => each.length === 0);
   if (isNothing && !isUnlisted) return NOTHING_RELEASED;
-  const causes = { rules, scalers, injected, isUnlisted };
+  const replicasPath = grounds.replicasPaths?.get(kindKey(object.id));
+  const causes = { rules, scalers, injected, isUnlisted, replicasPath };
   const known = answers.get(object.body);
   if (known?.live === object.live && known !== undefined && areSame(known.causes, causes)) {
     return known.released;
@@ -92,7 +107,8 @@ function areSame(a: Causes, b: Causes): boolean {
     a.isUnlisted === b.isUnlisted &&
     a.injected.length === b.injected.length &&
     haveSameItems(a.rules, b.rules) &&
-    haveSameItems(a.scalers, b.scalers)
+    a.replicasPath === b.replicasPath &&
+    dequal(a.scalers, b.scalers)
   );
 }
 
@@ -100,24 +116,20 @@ function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
   return a.length === b.length && a.every((each, index) => each === b[index]);
 }
 
-function releasedBy(
-  object: ReleasingObject,
-  { rules, scalers, injected, isUnlisted }: Causes,
-): Released {
+function releasedBy(object: ReleasingObject, causes: Causes): Released {
+  const { rules, injected } = causes;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
-  const scaled = scalers.map((holder) => replicasOf(holder));
-  const guessed = isUnlisted && scaled.length === 0 && entries.some(isScaler);
   const ignored = rules.flatMap((rule) => ignoredBy(rule, entries));
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
   const atomic = ignored.flatMap((each) => findAtomic(each, { owned, body: object.body }));
-  const lost = new Set(atomic.map(({ rule }) => rule));
+  const usable = ignored.flatMap((each): readonly ReleasedPath[] => {
+    const above = atomic.filter(({ rule }) => rule === each.path);
+    if (above.length === 0) return [each];
+    return above.every(({ hasNamedItems }) => hasNamedItems) ? [{ ...each, kind: "copied" }] : [];
+  });
   return {
-    paths: [
-      ...ignored.filter(({ path }) => !lost.has(path)),
-      ...(guessed ? [replicasOf("an autoscaler")] : scaled),
-      ...injected,
-    ],
-    atomic,
+    paths: [...usable, ...findScaled(object, causes, entries), ...injected],
+    atomic: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
   };
 }
 
@@ -129,14 +141,30 @@ function isFor({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: numbe
   );
 }
 
-function replicasOf(holder: string): ReleasedPath {
-  return { kind: "place", path: REPLICAS, by: "controller", holder };
-}
-
-/** Where autoscalers cannot be listed, what their controller wrote says that there is one: better than to fight it. */
-function isScaler({ manager, subresource, fields }: ManagerEntry): boolean {
-  const path = ["spec", "replicas"].map((name) => ({ kind: "field", name }) as const);
-  return subresource === "scale" && manager === SCALER && hasPath(fields, path);
+function findScaled(
+  { body, live = {} }: ReleasingObject,
+  { scalers, isUnlisted, replicasPath }: Causes,
+  entries: readonly ManagerEntry[],
+): readonly ReleasedPath[] {
+  const scales = entries.filter(({ subresource }) => subresource === "scale");
+  const [written = REPLICAS] = scales.flatMap(({ fields }) => leavesOf(fields).map(formatPath));
+  // If the CRD is unreadable, only a scale entry shows the path. The server records none for a field without an owner.
+  const kind = replicasPath === undefined && written !== REPLICAS ? "copied" : "place";
+  const replicas = { kind, path: replicasPath ?? written, by: "controller" } as const;
+  // If autoscalers cannot be listed, a write by their controller shows that there is one.
+  if (isUnlisted && scalers.length === 0 && scales.some(({ manager }) => manager === SCALER)) {
+    return [{ ...replicas, holder: "an autoscaler" }];
+  }
+  return scalers.flatMap((scaler): readonly ReleasedPath[] =>
+    typeof scaler === "string"
+      ? [{ ...replicas, holder: scaler }]
+      : findGovernedPaths(scaler.policies, [body, live]).map((path) => ({
+          kind: "copied",
+          path,
+          by: "controller",
+          holder: scaler.key,
+        })),
+  );
 }
 
 /** A rule that names a manager counts for the very paths that it owns: what lies beside them is still Git's. */
@@ -170,14 +198,16 @@ function findAtomic(
     const isAbove =
       place.split("/").length < wanted.length &&
       place.split("/").every((segment, index) => matchesSegment(wanted[index] ?? "", segment));
-    return isAbove && isFilled(at.body, leaf) ? [{ rule: path, place }] : [];
+    const found = isAbove ? resolvePath(at.body, leaf) : undefined;
+    if (found?.kind !== "found" || !isFilled(found.value)) return [];
+    const isByName = /^(?:\*$|\[name=)/.test(wanted[leaf.length + 1] ?? "");
+    const hasNamedItems =
+      isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
+    return [{ rule: path, place, hasNamedItems }];
   });
 }
 
-function isFilled(body: JsonObject, path: Parameters<typeof resolvePath>[1]): boolean {
-  const found = resolvePath(body, path);
-  if (found.kind === "missing") return false;
-  const { value } = found;
+function isFilled(value: Json): boolean {
   return isJsonList(value)
     ? value.length > 0
     : isJsonObject(value) && Object.keys(value).length > 0;

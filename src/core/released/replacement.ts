@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject, valueAt } from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
 import { elementOf } from "../ownership/fields/diff.ts";
 import type { MergeShape } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
@@ -32,12 +33,18 @@ export function replaceReleased(
     .filter(({ kind }) => kind !== "member")
     .map((by) => ({ by, rest: by.path.split("/").slice(1) }));
   const places: ReleasedPlace[] = [];
-  const walk: Walk = { places, choose, released };
+  // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
+  function keepsEmpty(spot: Spot): boolean {
+    const isLive = shape === undefined || spot.shape !== undefined;
+    return isLive && !isBuiltInKind(body) && formatPath(spot.path.slice(0, 1)) !== "/metadata";
+  }
+  const walk: Walk = { places, choose, released, keepsEmpty };
   const replaced = replaceFields(body, { path: [], trails, shape, keys: NO_KEYS }, walk);
   return { body: replaced ?? {}, places };
 }
 
 interface Walk {
+  readonly keepsEmpty: (spot: Spot) => boolean;
   readonly places: ReleasedPlace[];
   readonly choose: Replacement["choose"];
   readonly released: readonly ReleasedPath[];
@@ -80,7 +87,8 @@ function replaceFields(value: JsonObject, spot: Spot, walk: Walk): JsonObject | 
     const changed = next === undefined ? below : replaceAt(below, next, walk);
     return changed === undefined ? [] : [[name, changed]];
   });
-  return kept.length === 0 && names.length > 0 ? undefined : Object.fromEntries(kept);
+  const isEmptied = kept.length === 0 && names.length > 0;
+  return isEmptied && !walk.keepsEmpty(spot) ? undefined : Object.fromEntries(kept);
 }
 
 function replaceItems(list: readonly Json[], spot: Spot, walk: Walk): readonly Json[] | undefined {
@@ -105,7 +113,7 @@ function stepInto(spot: Spot, element: PathElement): Spot {
 function follow({ by, rest }: Trail, segment: string): readonly Trail[] {
   const [first, ...others] = rest;
   if (first === undefined) return [];
-  const isOnWay = by.kind === "pattern" ? matchesSegment(first, segment) : first === segment;
+  const isOnWay = by.kind === "place" ? first === segment : matchesSegment(first, segment);
   return isOnWay ? [{ by, rest: others }] : [];
 }
 
@@ -113,7 +121,9 @@ function follow({ by, rest }: Trail, segment: string): readonly Trail[] {
 function nameItem(item: Json, { shape, trails }: Spot): PathElement | undefined {
   const known = shape === undefined ? undefined : elementOf(item, shape);
   if (known !== undefined) return known;
-  const names = trails.flatMap(({ rest }) => keyNamesIn(rest[0] ?? ""));
+  const names = trails.flatMap(({ by, rest }) =>
+    by.kind === "copied" ? ["name"] : keyNamesIn(rest[0] ?? ""),
+  );
   const keys = new Map(
     names.flatMap((name): readonly (readonly [string, Json])[] => {
       const value = valueAt(item, name);

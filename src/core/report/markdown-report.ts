@@ -5,7 +5,7 @@ import { compareNewest, findDriftTime, isSetByAgent } from "../documents/drift-e
 import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
 import type { DriftStatus, FightStatus, RestartStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
-import { explainPace } from "../messages/drift.ts";
+import { ALLOW_HINT, explainPace } from "../messages/drift.ts";
 import {
   codeOfValue,
   type MarkdownTable,
@@ -221,7 +221,8 @@ function fightLine(fight: FightStatus): string {
   const what = path === "" ? "the whole object" : markdownCode(readablePath(path));
   const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
   const pace = explainPace(left === undefined ? fight : { ...fight, left: markdownCode(left) });
-  return `- ${markdownCode(id)}: ${who} changed ${what} ${countText(count, "time")} (${when}); ${pace}`;
+  const hints = (fight.allow ?? []).map((entry) => `; ${ALLOW_HINT}${markdownCode(entry)}`);
+  return `- ${markdownCode(id)}: ${who} changed ${what} ${countText(count, "time")} (${when}); ${pace}${hints.join("")}`;
 }
 
 function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {

@@ -9,12 +9,14 @@ import type {
 } from "../documents/blame.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath } from "../documents/redaction.ts";
+import { allowChange } from "../drift/allowed-changes.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
+import type { Mismatch } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
   type FieldSet,
@@ -29,15 +31,23 @@ import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
 import {
   findAllowRule,
-  isAttributable,
+  inferAllowance,
   nameAllowRule,
   type Standing,
   standingOf,
 } from "../ownership/rules/allow-rules.ts";
+import type { ManagedObject } from "../ownership/rules/controller-fields.ts";
+import { isAttributable } from "../ownership/rules/managers.ts";
 import { isNeverTouched } from "../ownership/rules/never-touched.ts";
 import type { StackRules } from "../plan/model/look.ts";
 import { modeOf } from "../plan/model/mode.ts";
-import { explainRelease, findRelease, type ReleasedPath } from "../released/released-path.ts";
+import { withLiveValues } from "../released/live-values.ts";
+import {
+  explainRelease,
+  findRelease,
+  findReleaseInside,
+  type ReleasedPath,
+} from "../released/released-path.ts";
 import { replaceReleased } from "../released/replacement.ts";
 
 /** What Git has of the object that somebody asks about. */
@@ -66,6 +76,7 @@ export function describeBlame(input: BlameInput): Blame {
   const kept = entries.filter((entry) => standingOf(entry, rules) !== "apart");
   const apart = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
+  const applied = git === undefined ? {} : withLiveValues(git.intent, live, git.released);
   const unowned =
     git === undefined
       ? []
@@ -77,7 +88,7 @@ export function describeBlame(input: BlameInput): Blame {
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
     appliedRevision: shown(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
     ...(git === undefined ? {} : { judgedBy: shown(git.revision) }),
-    fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept })),
+    fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept, applied })),
     ...(unowned.length === 0 ? {} : { unowned }),
     subresources: apart.map(describeApart),
     isStripped,
@@ -89,11 +100,13 @@ function holdsSecrets({ manifest, live }: BlameInput): boolean {
 }
 
 interface Ground {
+  /** The intent with the live values that an apply repeats. */
+  readonly applied: JsonObject;
   readonly input: BlameInput;
   readonly entries: readonly ManagerEntry[];
 }
 
-function describeField(path: FieldPath, { input, entries }: Ground): FieldBlame {
+function describeField(path: FieldPath, { input, entries, applied }: Ground): FieldBlame {
   const { id, live, git, rules } = input;
   const intent = git?.intent;
   const text = formatPath(path);
@@ -105,8 +118,11 @@ function describeField(path: FieldPath, { input, entries }: Ground): FieldBlame 
   const hasOwn = owners.some((entry) => standingOf(entry, rules) === "own");
   const isSetByGit = intent !== undefined && setsPath(intent, path);
   const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
-  const release = findRelease(git?.released ?? [], text);
-  const where = { ...place, isSetByGit, hasOwn, release };
+  const released = git?.released ?? [];
+  const release = findRelease(released, text);
+  const object = { live, git: applied };
+  const change = { path, live: value, desired: valueIn(applied, path) };
+  const where = { ...place, isSetByGit, hasOwn, release, released, object, change };
   return {
     path: shown(text),
     where: readablePath(shown(text)),
@@ -167,6 +183,9 @@ interface OwnedPlace {
   readonly hasOwn: boolean;
   /** What gave the path up. */
   readonly release?: ReleasedPath | undefined;
+  readonly released: readonly ReleasedPath[];
+  readonly object: ManagedObject;
+  readonly change: Mismatch;
 }
 
 /** By which right an entry owns a field, and what becomes of it. The same rules as those of drift, asked in the same order. */
@@ -178,9 +197,15 @@ function explainOwner(
   const standing = standingOf(entry, rules);
   if (place.release !== undefined) return explainHolder(place.release, standing);
   if (standing === "own") return { standing, why: explainOwn(place) };
-  const isChanged = place.isSetByGit && !place.hasOwn;
-  const rule = findAllowRule(entry, { ...place, isSetByGit: isChanged }, rules);
-  if (rule !== undefined) return { standing: "allowed", why: `allowed: ${nameAllowRule(rule)}` };
+  const allowed = explainAllowance(entry, place, rules);
+  const inside = findReleaseInside(place.released, place.path);
+  if (
+    inside !== undefined &&
+    (allowed !== undefined || isJsonEqual(place.change.live, place.change.desired))
+  ) {
+    return { standing: "released", why: `partly ${explainRelease(inside)}` };
+  }
+  if (allowed !== undefined) return { standing: "allowed", why: `allowed: ${allowed}` };
   if (!place.isSetByGit && isLeft(place, rules)) {
     return { standing: "left", why: "ignored unless Git sets it" };
   }
@@ -193,12 +218,26 @@ function explainOwner(
   return { standing: "foreign", why: explainForeign(place) };
 }
 
+function explainAllowance(
+  entry: ManagerEntry,
+  place: OwnedPlace,
+  rules: StackRules,
+): string | undefined {
+  const { id, path, object, change } = place;
+  if (place.isSetByGit && !place.hasOwn)
+    return allowChange(entry, change, { id, object, rules })?.why;
+  const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
+  if (rule !== undefined) return nameAllowRule(rule);
+  return isLeft(place, rules) ? undefined : inferAllowance(entry, change.path, { object, rules });
+}
+
 /** Whoever holds it: the right is the path's. Ours is moved out before the next apply. */
 function explainHolder(
   release: ReleasedPath,
   standing: Standing,
 ): Pick<OwnerBlame, "standing" | "why"> {
-  const end = standing === "own" ? "; the next sync gives up ownership" : "";
+  const end =
+    standing === "own" && release.kind !== "copied" ? "; the next sync gives up ownership" : "";
   return { standing: "released", why: `${explainRelease(release)}${end}` };
 }
 

@@ -9,7 +9,12 @@ import {
 } from "../../core/documents/status-document.ts";
 import { isOpen } from "../../core/documents/status-predicates.ts";
 import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
-import { explainAction, explainChange, explainPace } from "../../core/messages/drift.ts";
+import {
+  ALLOW_HINT,
+  explainAction,
+  explainChange,
+  explainPace,
+} from "../../core/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/messages/outcomes.ts";
 import { readablePath } from "../../core/object/pointer.ts";
 import { anchor, timeElement } from "../html/elements.ts";
@@ -200,6 +205,9 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
         `${managers.join(" and ") || "an unknown manager"} changed `,
         path === "" ? "the whole object" : element("code", {}, readablePath(path)),
         ` ${countText(count, "time")}`,
+      ),
+      ...(fight.allow ?? []).map((entry) =>
+        element("p", {}, ALLOW_HINT, element("code", {}, entry)),
       ),
       element(
         "p",

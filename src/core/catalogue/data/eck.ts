@@ -143,4 +143,14 @@ export const ECK: Integration = {
       { kinds: [AUTO_OPS_POLICY], secrets: ["spec.autoOpsRef", "spec.configRef"] },
     ],
   },
+  ownership: {
+    allow: [
+      {
+        manager: "elastic-operator",
+        paths: ["/metadata/annotations/*", "/metadata/finalizers"],
+        addsOnly: true,
+        reason: "association and bootstrap state",
+      },
+    ],
+  },
 };

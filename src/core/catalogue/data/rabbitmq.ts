@@ -23,6 +23,7 @@ export const RABBITMQ: Integration = {
     "https://github.com/rabbitmq/messaging-topology-operator/blob/HEAD/api/v1beta1/conditions.go",
     "https://github.com/rabbitmq/cluster-operator/tree/HEAD/config/crd/bases",
     "https://github.com/rabbitmq/messaging-topology-operator/tree/HEAD/config/crd/bases",
+    "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/reconcile_scale_zero.go",
   ],
   health: [
     {
@@ -62,6 +63,21 @@ export const RABBITMQ: Integration = {
       {
         kinds: TOPOLOGY,
         secrets: ["spec.*Secret", "spec.rabbitmqClusterReference.connectionSecret"],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "*",
+        kinds: ["RabbitmqCluster.rabbitmq.com"],
+        paths: [
+          "/metadata/annotations/rabbitmq.com~1*version",
+          "/metadata/annotations/rabbitmq.com~1queueRebalanceNeededAt",
+          "/metadata/annotations/rabbitmq.com~1before-zero-replicas-configured",
+        ],
+        addsOnly: true,
+        reason: "running versions and pending operations",
       },
     ],
   },

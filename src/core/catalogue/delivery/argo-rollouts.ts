@@ -11,6 +11,8 @@ export const ARGO_ROLLOUTS: Integration = {
     "https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/rollout/rolloututil.go",
     "https://github.com/argoproj/argo-rollouts/tree/HEAD/pkg/apis/rollouts/v1alpha1",
     "https://github.com/argoproj/argo-rollouts/tree/HEAD/manifests/crds",
+    "https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/ingress/ingress.go",
+    "https://github.com/argoproj/argo-rollouts/blob/HEAD/rollout/scale_utils.go",
   ],
   health: [
     {
@@ -34,6 +36,40 @@ export const ARGO_ROLLOUTS: Integration = {
   secrets: {
     references: [
       { kinds: ["AnalysisTemplate.argoproj.io"], secrets: ["spec.args[].valueFrom.secretKeyRef"] },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "rollouts-controller",
+        kinds: ["Service", "Ingress.networking.k8s.io", "DestinationRule.networking.istio.io"],
+        paths: [
+          "/metadata/annotations/*",
+          "/spec/selector/rollouts-pod-template-hash",
+          "/spec/subsets/*/labels/rollouts-pod-template-hash",
+        ],
+        addsOnly: true,
+        reason: "routing to the stable or the canary pods",
+      },
+      {
+        manager: "rollouts-controller",
+        kinds: ["VirtualService.networking.istio.io"],
+        paths: ["/spec/*/*/route/*/weight"],
+        reason: "canary weights",
+      },
+      {
+        manager: "rollouts-controller",
+        kinds: ["VirtualService.networking.istio.io"],
+        paths: ["/spec/http/*"],
+        addsOnly: true,
+        reason: "header and mirror routes",
+      },
+      {
+        manager: "rollouts-controller",
+        kinds: ["Deployment.apps"],
+        paths: ["/spec/replicas"],
+        reason: "it scales down the Deployment that a Rollout replaces",
+      },
     ],
   },
 };

@@ -5,6 +5,8 @@ export const FLAGGER: Integration = {
   sources: [
     "https://github.com/fluxcd/flagger/blob/HEAD/pkg/apis/flagger/v1beta1/status.go",
     "https://github.com/fluxcd/flagger/tree/HEAD/artifacts/flagger",
+    "https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/deployment_controller.go",
+    "https://github.com/fluxcd/flagger/blob/HEAD/pkg/router/kubernetes_default.go",
   ],
   health: [
     {
@@ -35,6 +37,32 @@ export const FLAGGER: Integration = {
       {
         kinds: ["MetricTemplate.flagger.app", "AlertProvider.flagger.app"],
         secrets: ["spec.**.secretRef"],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "flagger",
+        kinds: ["Deployment.apps"],
+        paths: ["/spec/replicas"],
+        reason: "it scales the canary to zero between analyses",
+      },
+      {
+        manager: "flagger",
+        kinds: ["Service"],
+        paths: ["/spec/selector"],
+        reason: "it points the Service at the primary pods",
+      },
+      {
+        manager: "flagger",
+        paths: [
+          "/metadata/annotations/flagger.kubernetes.io~1*",
+          "/metadata/annotations/autoscaling.keda.sh~1paused-replicas",
+          "/spec/template/spec/nodeSelector",
+        ],
+        addsOnly: true,
+        reason: "the paused canary and the original routing",
       },
     ],
   },

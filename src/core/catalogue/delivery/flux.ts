@@ -80,4 +80,14 @@ export const FLUX: Integration = {
       },
     ],
   },
+  ownership: {
+    allow: [
+      {
+        manager: "*",
+        paths: ["/metadata/annotations/reconcile.fluxcd.io~1*"],
+        addsOnly: true,
+        reason: "a request to reconcile",
+      },
+    ],
+  },
 };

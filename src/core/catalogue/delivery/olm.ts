@@ -47,4 +47,18 @@ export const OLM: Integration = {
       },
     ],
   },
+  ownership: {
+    allow: [
+      {
+        manager: "*",
+        paths: [
+          "/metadata/labels/olm.operatorgroup.uid~1*",
+          "/metadata/labels/operators.coreos.com~1*",
+          "/metadata/annotations/olm.providedAPIs",
+        ],
+        addsOnly: true,
+        reason: "membership of an operator or an OperatorGroup",
+      },
+    ],
+  },
 };

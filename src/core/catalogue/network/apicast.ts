@@ -5,6 +5,7 @@ export const APICAST: Integration = {
   sources: [
     "https://github.com/3scale/apicast-operator/blob/HEAD/controllers/apps/apicast_controller_status.go",
     "https://github.com/3scale/apicast-operator/tree/HEAD/config/crd/bases",
+    "https://github.com/3scale/apicast-operator/blob/HEAD/controllers/apps/apicast_utils.go",
   ],
   health: [
     // The operator spells the reason this way.
@@ -29,6 +30,20 @@ export const APICAST: Integration = {
           "spec.openTelemetry.tracingConfigSecretRef",
           "spec.exposedHost.tls[].secretName",
         ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "*",
+        kinds: ["APIcast.apps.3scale.net"],
+        paths: [
+          "/metadata/labels/secret.apicast.apps.3scale.net~1*",
+          "/metadata/annotations/apicast.apps.3scale.net~1*",
+        ],
+        addsOnly: true,
+        reason: "the watched Secrets and the operator's version",
       },
     ],
   },

@@ -28,4 +28,14 @@ export const ISTIO: Integration = {
       },
     ],
   },
+  ownership: {
+    allow: [
+      {
+        manager: "pilot-discovery",
+        kinds: ["ValidatingWebhookConfiguration.admissionregistration.k8s.io"],
+        paths: ["/webhooks/*/failurePolicy"],
+        reason: "istiod makes its webhook fail closed once it is ready",
+      },
+    ],
+  },
 };

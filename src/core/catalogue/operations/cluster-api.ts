@@ -41,4 +41,19 @@ export const CLUSTER_API: Integration = {
       },
     ],
   },
+  ownership: {
+    allow: [
+      {
+        manager: "capi-*",
+        addsOnly: true,
+        reason: "what its controllers apply, such as the references of a topology",
+      },
+      {
+        manager: "*",
+        paths: ["/metadata/labels/cluster.x-k8s.io~1cluster-name"],
+        addsOnly: true,
+        reason: "the Cluster that an object belongs to",
+      },
+    ],
+  },
 };

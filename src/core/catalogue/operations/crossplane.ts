@@ -15,6 +15,8 @@ export const CROSSPLANE: Integration = {
     "https://github.com/crossplane/crossplane-runtime/blob/HEAD/apis/common/v1/condition.go",
     "https://github.com/crossplane/crossplane/blob/HEAD/apis/pkg/v1/conditions.go",
     "https://github.com/crossplane/crossplane/tree/HEAD/cluster/crds",
+    "https://github.com/crossplane/crossplane-runtime/blob/HEAD/pkg/meta/meta.go",
+    "https://github.com/crossplane/crossplane-runtime/blob/HEAD/pkg/reconciler/managed/api.go",
   ],
   health: [
     { kind: "Provider.pkg.crossplane.io", ...PACKAGE },
@@ -37,4 +39,29 @@ export const CROSSPLANE: Integration = {
       optional: true,
     })),
   ],
+  ownership: {
+    allow: [
+      {
+        manager: "*",
+        paths: [
+          "/metadata/annotations/crossplane.io~1external-*",
+          "/metadata/labels/crossplane.io~1composite",
+        ],
+        addsOnly: true,
+        reason: "the only record of the external resource",
+      },
+      {
+        manager: "managed.crossplane.io/*",
+        paths: ["/spec"],
+        addsOnly: true,
+        reason: "resolved references",
+      },
+      {
+        manager: "apiextensions.crossplane.io/*",
+        paths: ["/spec"],
+        addsOnly: true,
+        reason: "references to composed resources",
+      },
+    ],
+  },
 };

@@ -62,8 +62,12 @@ export interface ReferenceEntry {
 
 /** An entry of `stacks[].ownership.allow`. */
 interface AllowEntry {
+  /** In the catalogue, `*` matches any program, but no person. */
   readonly manager: string;
   readonly operation?: "Apply" | "Update";
   readonly kinds?: readonly string[];
   readonly paths?: readonly string[];
+  readonly addsOnly?: boolean;
+  readonly annotation?: string;
+  readonly reason: string;
 }

@@ -7,6 +7,7 @@ export const CERT_MANAGER: Integration = {
   sources: [
     "https://github.com/cert-manager/cert-manager/tree/HEAD/pkg/apis/certmanager/v1",
     "https://github.com/cert-manager/cert-manager/tree/HEAD/deploy/crds",
+    "https://github.com/cert-manager/cert-manager/blob/HEAD/pkg/util/useragent.go",
   ],
   health: [
     {
@@ -42,6 +43,23 @@ export const CERT_MANAGER: Integration = {
           "spec.**.secretName",
           "spec.venafi.*.credentialsRef",
         ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "cert-manager*",
+        kinds: ["Secret"],
+        addsOnly: true,
+        reason: "the issued certificate and its metadata",
+      },
+      {
+        manager: "cert-manager*",
+        kinds: ["Ingress.networking.k8s.io"],
+        paths: ["/spec/rules"],
+        annotation: "acme.cert-manager.io/http01-edit-in-place",
+        reason: "the path of an HTTP-01 challenge",
       },
     ],
   },

@@ -10,6 +10,7 @@ export const EXTERNAL_SECRETS: Integration = {
   sources: [
     "https://github.com/external-secrets/external-secrets/tree/HEAD/apis/externalsecrets",
     "https://github.com/external-secrets/external-secrets/tree/HEAD/deploy/crds",
+    "https://github.com/external-secrets/external-secrets/blob/HEAD/pkg/controllers/externalsecret/externalsecret_controller.go",
   ],
   health: [
     {
@@ -64,6 +65,23 @@ export const EXTERNAL_SECRETS: Integration = {
           "spec.provider.**.secretRef",
           "spec.provider.**.*Token",
         ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "externalsecrets.external-secrets.io/*",
+        kinds: ["Secret"],
+        addsOnly: true,
+        reason: "keys merged into an existing Secret",
+      },
+      {
+        manager: "*",
+        kinds: ["Secret"],
+        paths: ["/metadata/labels/reconcile.external-secrets.io~1*"],
+        addsOnly: true,
+        reason: "the label by which it watches a Secret",
       },
     ],
   },

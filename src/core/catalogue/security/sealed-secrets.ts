@@ -8,4 +8,15 @@ export const SEALED_SECRETS: Integration = {
   health: [
     { kind: "SealedSecret.bitnami.com", ready: "condition(Synced)", failed: "!condition(Synced)" },
   ],
+  ownership: {
+    allow: [
+      {
+        manager: "controller",
+        kinds: ["Secret"],
+        annotation: "sealedsecrets.bitnami.com/patch",
+        addsOnly: true,
+        reason: "keys patched into an existing Secret",
+      },
+    ],
+  },
 };

@@ -116,6 +116,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     ownership: {
       allow: written.ownership.allow.map((rule) => ({ ...rule, operation: rule.operation })),
       revert: written.ownership.revert,
+      ...(written.ownership.strict && { isStrict: true }),
     },
     ignore: written.ignore.map(normaliseIgnore),
     fights: normaliseFights(written.fights),

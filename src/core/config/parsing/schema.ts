@@ -129,10 +129,14 @@ const ownership = section({
         operation: z.enum(["Apply", "Update"]).optional(),
         kinds: z.array(kind).default([]),
         paths: z.array(pathPattern).default([]),
+        addsOnly: z.boolean().optional(),
+        annotation: plain.optional(),
+        reason: plain.optional(),
       }),
     )
     .default([]),
   revert: z.array(pathPattern).default([]),
+  strict: z.boolean().default(false),
 });
 
 const ignore = section({

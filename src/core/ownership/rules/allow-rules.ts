@@ -1,32 +1,44 @@
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { ECK } from "../../catalogue/data/eck.ts";
+import type { JsonObject } from "../../object/json.ts";
+import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
-
-/** How a rule names field managers. */
-export type ManagerPattern =
-  | { readonly kind: "exact" | "prefix"; readonly text: string }
-  /** Compiled (and refused when it does not compile) where the config is read. Anchored only if it says so. */
-  | { readonly kind: "regex"; readonly pattern: RegExp };
+import { explainAddition, type ManagedObject } from "./controller-fields.ts";
+import {
+  compilePattern,
+  isProgram,
+  type KnownManagers,
+  type ManagerPattern,
+  matchesManager,
+} from "./managers.ts";
 
 /** A right to own fields beside us: what it covers is not foreign. */
 export interface AllowRule {
   /** Only fields beside Git's: a value that Git sets stays Git's. Names can be forged, so most built-in rules say so. */
-  readonly addsOnly?: boolean;
+  readonly addsOnly?: boolean | undefined;
   readonly manager: ManagerPattern;
   readonly operation: "Apply" | "Update" | undefined;
   /** Kind keys (`Deployment.apps`); empty: every kind. */
   readonly kinds: readonly string[];
   /** Patterns of `matchesPattern`; empty: every path. */
   readonly paths: readonly string[];
+  /** The rule applies only to objects that have this annotation in Git. */
+  readonly annotation?: string | undefined;
+  readonly reason?: string | undefined;
+  /** The catalogue entry that the rule comes from. */
+  readonly integration?: string;
 }
 
 /** Who we are and whom the user allows. */
-export interface OwnershipRules {
-  /** Our field manager. */
-  readonly manager: string;
-  /** Earlier names of ours. Our present name in it means that our own Update entries are a legacy, too. */
-  readonly renamedFrom: readonly string[];
+export interface OwnershipRules extends KnownManagers {
   readonly allow: readonly AllowRule[];
+  /** `ownership.strict`. */
+  readonly isStrict?: boolean;
+  /** `ownership.revert`. */
+  readonly revertPaths?: readonly string[];
 }
 
 /**
@@ -38,9 +50,6 @@ export type Standing = "own" | "apart" | "legacy" | "other";
 
 /** @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply */
 const LEGACY_MANAGERS: readonly string[] = ["kubectl-client-side-apply", "before-first-apply"];
-
-/** Entries into which the server merges the fields of several managers: who wrote a path is not known. */
-const MERGED_MANAGERS: readonly string[] = ["before-first-apply", "ancient-changes"];
 
 export function standingOf(entry: ManagerEntry, rules: OwnershipRules): Standing {
   if (!isOfMainResource(entry)) return "apart";
@@ -70,14 +79,36 @@ export function findAllowRule(
   where: Place,
   rules: OwnershipRules,
 ): AllowRule | undefined {
-  // What comes through a subresource is judged by the user's rules alone: an autoscaler's path is released beforehand.
-  const builtIn = entry.subresource === "" ? BUILT_IN_RULES : [];
-  return [...rules.allow, ...builtIn].find((rule) => covers(rule, entry, where));
+  const own = rules.allow.find((rule) => covers(rule, entry, where));
+  // Only the user's rules apply to subresources: an autoscaler's path is released beforehand.
+  if (own !== undefined || entry.subresource !== "") return own;
+  const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, where));
+  if (builtIn !== undefined || isAlwaysReverted(where.path, rules)) return builtIn;
+  return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
+    (rule) =>
+      covers(rule, entry, where) && (nameManagers(rule.manager) !== "*" || isProgram(entry, rules)),
+  );
 }
 
-/** Whether the entry's name says who wrote its fields. */
-export function isAttributable(entry: ManagerEntry): boolean {
-  return !MERGED_MANAGERS.includes(entry.manager);
+/** Why the entry may keep a field that Git does not set, going by what the object itself shows. */
+export function inferAllowance(
+  entry: ManagerEntry,
+  path: FieldPath,
+  { object, rules }: { readonly object: ManagedObject; readonly rules: OwnershipRules },
+): string | undefined {
+  return mayInfer(entry, formatPath(path), rules)
+    ? explainAddition(entry, path, object)
+    : undefined;
+}
+
+/** Whether the entry can be allowed at this path without a rule. */
+export function mayInfer(entry: ManagerEntry, path: string, rules: OwnershipRules): boolean {
+  if (rules.isStrict === true || entry.subresource !== "") return false;
+  return isProgram(entry, rules) && !isAlwaysReverted(path, rules);
+}
+
+function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): boolean {
+  return revertPaths.some((pattern) => matchesPattern(pattern, path));
 }
 
 interface Place {
@@ -86,6 +117,7 @@ interface Place {
   readonly path: string;
   /** Git sets the path, and the entry holds another value there. */
   readonly isSetByGit?: boolean;
+  readonly git?: JsonObject | undefined;
 }
 
 function covers(rule: AllowRule, entry: ManagerEntry, where: Place): boolean {
@@ -93,26 +125,15 @@ function covers(rule: AllowRule, entry: ManagerEntry, where: Place): boolean {
     (rule.addsOnly !== true || where.isSetByGit !== true) &&
     matchesManager(rule.manager, entry.manager) &&
     (rule.operation === undefined || rule.operation === entry.operation) &&
+    (rule.annotation === undefined ||
+      annotationOf(where.git ?? {}, rule.annotation) !== undefined) &&
     (rule.kinds.length === 0 || rule.kinds.includes(kindKey(where.id))) &&
     (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, where.path)))
   );
 }
 
-/** Whether a pattern names the manager. */
-export function matchesManager(pattern: ManagerPattern, manager: string): boolean {
-  switch (pattern.kind) {
-    case "exact":
-      return manager === pattern.text;
-    case "prefix":
-      return manager.startsWith(pattern.text);
-    case "regex":
-      // `search` starts at the beginning whatever the expression's flags remember.
-      return manager.search(pattern.pattern) >= 0;
-  }
-}
-
 /**
- * Kubernetes' own controllers, and operators that write on the resources they serve: what they own is part of how the cluster works, and taking it back would only make them
+ * Kubernetes' own controllers: what they own is part of how the cluster works, and taking it back would only make them
  * write it again. Each uses its program's name as field manager (its User-Agent up to the first slash), or a name fixed
  * in its source.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
@@ -138,13 +159,22 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   controller("cloud-controller-manager"),
   // Its taints and annotations on nodes and pods.
   controller("cluster-autoscaler"),
-  // What Elastic's operator keeps on its own resources: association and bootstrap annotations, finalizers.
-  // https://www.elastic.co/docs/deploy-manage/deploy/cloud-on-k8s
-  {
-    ...controller("elastic-operator"),
-    paths: ["/metadata/annotations/*", "/metadata/finalizers", "/metadata/finalizers/*"],
-  },
 ];
+
+/** In the catalogue, the manager `*` means any program, but no person. */
+const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
+  (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({
+    ...rest,
+    manager: compilePattern(manager),
+    operation,
+    kinds,
+    paths,
+    integration: name,
+  })),
+);
+
+/** `ownership.strict` restores the first release's rules, which knew one operator. */
+const STRICT_RULES = CATALOGUE_RULES.filter((rule) => rule.integration === ECK.name);
 
 function controller(name: string): AllowRule {
   const manager = { kind: "exact", text: name } as const;
@@ -155,8 +185,10 @@ function controller(name: string): AllowRule {
 export function nameAllowRule(rule: AllowRule): string {
   const name = nameManagers(rule.manager);
   if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${name}`;
+  const reason = rule.reason === undefined ? "" : `: ${rule.reason}`;
+  if (rule.integration !== undefined) return `built-in rule for ${rule.integration}${reason}`;
   const paths = rule.paths.length === 0 ? "" : ` on ${rule.paths.join(", ")}`;
-  return `ownership.allow ${name}${paths}`;
+  return `ownership.allow ${name}${paths}${reason}`;
 }
 
 /** A pattern of field managers as the config has it: `helm`, `flux*`, `/^gke-/`. */

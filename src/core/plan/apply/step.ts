@@ -2,11 +2,12 @@ import { describeStays } from "../../drift/remaining-fields.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
 import { findCoOwners } from "../../ownership/co-owners.ts";
-import { findHusks, findRemovedPaths } from "../../ownership/dropped-paths.ts";
+import { findHusks, findRemovedPaths, isInDroppedSection } from "../../ownership/dropped-paths.ts";
 import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
+  filterSet,
   intersectSets,
   isEmptySet,
   leavesOf,
@@ -18,7 +19,10 @@ import {
   type ManagerEntry,
   readManagerEntries,
 } from "../../ownership/fields/manager-entry.ts";
-import { formatPath } from "../../ownership/fields/path.ts";
+import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
+import { setsPath } from "../../ownership/fields/resolution.ts";
+import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
+import { isDeployTool } from "../../ownership/rules/managers.ts";
 import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
 import { findTakenPaths } from "../../ownership/taken-paths.ts";
 import { type Move, planTransfer } from "../../ownership/transfer.ts";
@@ -97,14 +101,17 @@ function planMoves(
   const own = entries.find((each) => isOwnEntry(each, manager));
   const released = item.released.paths;
   const givenUp = findOwnedReleases(own?.fields ?? EMPTY_SET, released);
-  const taken = write.kind === "revert" ? EMPTY_SET : findTaken(item, entries, look);
+  const taken = write.kind === "revert" ? EMPTY_SET : findTaken(item, live, look);
   const ours = [own?.fields ?? drift.formerly, ...drift.moves.map(({ paths }) => paths)];
   const owned = unionAll([...ours, taken]);
   const dropped = findRemovedPaths(owned, intent.body);
   const removed = differenceSets(dropped, findOwnedReleases(owned, released));
   const husks = findHusks(owned, intent.body);
   const { id } = item.manifest;
-  const coOwners = findCoOwners({ id, entries, removed, husks, rules: look.rules });
+  const object = { live, git: intent.created };
+  const coOwners = findCoOwners({ id, entries, removed, husks, rules: look.rules, object });
+  const inherited =
+    own === undefined && write.kind === "change" ? findInherited(item, entries, look) : [];
   const blocking = differenceSets(
     findBlockingDefaults(live, intent.expected, removed),
     own?.fields ?? EMPTY_SET,
@@ -114,7 +121,7 @@ function planMoves(
     .map((entry) => ({ entry, paths: intersectSets(entry.fields, blocking) }))
     .filter(({ paths }) => !isEmptySet(paths));
   // What is released stays with whom it is.
-  const moves = [...drift.moves, ...coOwners.moves, ...defaultMoves].map(
+  const moves = [...drift.moves, ...coOwners.moves, ...inherited, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
       paths: differenceSets(paths, findOwnedReleases(paths, released)),
@@ -139,13 +146,42 @@ function planMoves(
 
 /** Of what we applied last, that Git may drop now. A revert drops nothing: what it leaves out is to stay with whom it is. */
 function findTaken(
-  { lastApplied, manifest: { id } }: ObjectCase,
-  entries: readonly ManagerEntry[],
+  { lastApplied, wanted, manifest: { id } }: ObjectCase,
+  live: JsonObject,
   { rules }: Look,
 ): FieldSet {
   if (lastApplied.kind !== "known") return EMPTY_SET;
+  const { entries } = readManagerEntries(live);
+  const git = lastApplied.intent.body;
   const options = { revert: rules.revertPaths, labels: rules.skipLabels };
-  return findTakenPaths(entries, lastApplied.intent.body, (path) =>
-    isNeverTouched(id, formatPath(path), options),
+  function isLeftAlone(path: FieldPath): boolean {
+    return isNeverTouched(id, formatPath(path), options);
+  }
+  const leftovers = entries.map((entry) =>
+    filterSet(
+      entry.fields,
+      (path) =>
+        isInDroppedSection(path, git, wanted.created) &&
+        !isLeftAlone(path) &&
+        inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined,
+    ),
   );
+  return unionAll([findTakenPaths(entries, git, isLeftAlone), ...leftovers]);
+}
+
+/** A take-over moves Git's fields out of the previous agent's entry, which is dropped if no value remains in it. */
+function findInherited(
+  { wanted, manifest: { id } }: ObjectCase,
+  entries: readonly ManagerEntry[],
+  { rules }: Look,
+): readonly Move[] {
+  return entries.filter(isDeployTool).map((entry) => ({
+    entry,
+    paths: filterSet(
+      entry.fields,
+      (path) =>
+        setsPath(wanted.body, path) &&
+        !isAllowed(entry, { id, path: formatPath(path), git: wanted.body }, rules),
+    ),
+  }));
 }

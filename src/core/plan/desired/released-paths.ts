@@ -6,6 +6,7 @@ import { shapeOf } from "../../ownership/fields/merge-shape.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
 import { indexAutoscalers, isAutoscaler } from "../../released/autoscalers.ts";
 import { describeRelease } from "../../released/lints.ts";
+import { withLiveValues, withoutCopiedValues } from "../../released/live-values.ts";
 import { findOwnedReleases } from "../../released/released-path.ts";
 import type { Released, ReleaseGrounds } from "../../released/releases.ts";
 import { replaceReleased } from "../../released/replacement.ts";
@@ -54,17 +55,22 @@ function makeReleased(
 ): ReleasedIntent {
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
   const how = {
-    released: released.paths,
+    released: released.paths.filter(({ kind }) => kind !== "copied"),
     shape: shapeOf(entries.map(({ fields }) => fields)),
     choose: () => undefined,
   };
-  const { body, places } = replaceReleased(manifest.body, how);
+  const { body } = replaceReleased(manifest.body, how);
+  const { places } = replaceReleased(manifest.body, { ...how, released: released.paths });
   const labelled = labelBody(body, stamp.rules);
+  const applied = live === undefined ? labelled : withLiveValues(labelled, live, released.paths);
   const intent: Intent = {
     ...whole,
-    body: stampBody(labelled, whole.revision, manifest.digest),
-    expected: live === undefined ? whole.created : expectedOf(whole.created, how, live),
-    hash: stamp.digest(canonicalText(labelled)),
+    body: stampBody(applied, whole.revision, manifest.digest),
+    expected:
+      live === undefined
+        ? whole.created
+        : withLiveValues(expectedOf(whole.created, how, live), live, released.paths),
+    hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, released.paths))),
   };
   const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
   return {
@@ -97,13 +103,15 @@ export function findReleaseGrounds({
   rules,
 }: Pick<Look, "autoscalers" | "nowMs"> & {
   readonly desired: Pick<Desired, "manifests">;
-  readonly rules: Pick<StackRules, "ignore">;
+  readonly rules: StackRules;
 }): ReleaseGrounds {
   const inGit = desired.manifests.flatMap(({ id, body }) => (isAutoscaler(id) ? [body] : []));
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live]),
     unlisted: autoscalers.unlisted,
+    replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
+    ownership: rules,
     nowMs,
   };
 }

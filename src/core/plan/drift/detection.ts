@@ -269,8 +269,12 @@ function findWithAnswers(
   { item, base, live, world }: Base,
 ): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | "asking" {
   const first = findDriftOnce(input, { kind: item.lastApplied.kind, base, wanted: item.wanted });
-  const ignored = [...first.ignored, ...first.allowed.map(({ drift }) => drift)];
-  const letBe = first.allowed.map(({ place }) => place);
+  const reported = first.allowed.filter(({ by }) => by !== "serialization");
+  const ignored = [...first.ignored, ...reported.map(({ drift }) => drift)];
+  // The first sync applies all of Git, except values that a known operator manages.
+  const letBe = first.allowed
+    .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
+    .map(({ place }) => place);
   const readings = readVersions(item, { live, found: first.found }, world);
   const probe = first.needsProbe ? findProbe({ item, base, world }) : undefined;
   if (readings === undefined || probe === "asking") return "asking";

@@ -106,10 +106,10 @@ export function withoutLetBe(
   { lastApplied, live }: Pick<ObjectCase, "lastApplied" | "live">,
   { letBe }: Pick<DriftDecision, "letBe">,
 ): Pick<Intent, "body" | "expected"> {
-  if (lastApplied.kind !== "known" || live === undefined || letBe.length === 0) {
+  if (lastApplied.kind === "lost" || live === undefined || letBe.length === 0) {
     return { body, expected };
   }
-  const before = lastApplied.intent.body;
+  const before = lastApplied.kind === "known" ? lastApplied.intent.body : body;
   const released = letBe.filter((place) => isSame(before, body, place)).map(asReleased);
   const how = { released, shape: undefined };
   return {

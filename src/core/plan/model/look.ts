@@ -15,7 +15,7 @@ import type { JsonObject } from "../../object/json.ts";
 import { idOf, labelOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
-import type { AllowRule } from "../../ownership/rules/allow-rules.ts";
+import type { AllowRule, OwnershipRules } from "../../ownership/rules/allow-rules.ts";
 import type { IgnoreRule } from "../../released/ignore-rule.ts";
 import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
@@ -26,7 +26,7 @@ import type { ExternalReading } from "../../rollout/versions/external.ts";
 import type { NotedSources } from "./noted-sources.ts";
 
 /** Who we are and how this stack is to be treated. The same for every pass until the config changes. */
-export interface StackRules {
+export interface StackRules extends OwnershipRules {
   readonly name: string;
   /** Value of the part-of label: the id of the stack's ApplySet. */
   readonly applySetId: string;
@@ -125,6 +125,8 @@ export interface Look {
   /** Live autoscalers in the stack's namespaces, whoever made them. */
   readonly autoscalers: {
     readonly live: readonly JsonObject[];
+    /** By kind key, the pointer behind the scale subresource of a CRD. */
+    readonly replicasPaths?: ReadonlyMap<string, string>;
     /** Namespaces in which they cannot be listed, with the reason. */
     readonly unlisted: ReadonlyMap<string, string>;
   };

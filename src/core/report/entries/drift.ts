@@ -79,6 +79,7 @@ function describeFight(
   timeText: (ms: number) => string,
 ): FightStatus {
   const { path, managers, count, firstMs, lastMs, left, isStopped, nextRevertMs } = fight;
+  const allow = suggestAllowEntries(id, fight);
   return {
     id,
     path: showPath(path),
@@ -91,5 +92,26 @@ function describeFight(
     ...(left === undefined ? {} : { left: showText(left) }),
     ...(nextRevertMs === undefined ? {} : { nextRevertAt: timeText(nextRevertMs) }),
     ...(isStopped ? { stopped: true } : {}),
+    ...(allow.length === 0 ? {} : { allow }),
   };
+}
+
+/** No rule allows a deletion, and one with a masked path or name would not match. */
+function suggestAllowEntries(
+  id: string,
+  { path, managers, isContested }: ListedFight,
+): readonly string[] {
+  if (!isContested || path === "" || showPath(path) !== path) return [];
+  const [kind = ""] = id.split("/");
+  return managers
+    .filter((name) => showText(name) === name)
+    .map(
+      (name) =>
+        `{ manager: ${JSON.stringify(exactPattern(name))}, kinds: [${kind}], paths: [${JSON.stringify(path)}] }`,
+    );
+}
+
+function exactPattern(manager: string): string {
+  const looksLikePattern = manager.includes("*") || manager.startsWith("/");
+  return looksLikePattern ? `/^${manager.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")}$/` : manager;
 }

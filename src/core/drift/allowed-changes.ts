@@ -1,0 +1,91 @@
+import type { Json } from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
+import type { ObjectId } from "../object/object-id.ts";
+import { findMismatches, type Mismatch } from "../ownership/fields/atomic-values.ts";
+import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import {
+  type AllowRule,
+  findAllowRule,
+  inferAllowance,
+  mayInfer,
+  nameAllowRule,
+  type OwnershipRules,
+} from "../ownership/rules/allow-rules.ts";
+import {
+  findControllerRole,
+  isEmpty,
+  type ManagedObject,
+} from "../ownership/rules/controller-fields.ts";
+import { isCanonicalForm } from "./canonical-forms.ts";
+
+/** Why a manager may hold a value that differs from Git's. */
+export interface Allowance {
+  readonly why: string;
+  /** `serialization`: the two values mean the same, so there is nothing to report. */
+  readonly by: "rule" | "integration" | "controller" | "serialization";
+}
+
+interface Context {
+  readonly id: ObjectId;
+  readonly object: ManagedObject;
+  readonly rules: OwnershipRules;
+}
+
+const SERIALIZED: Allowance = {
+  why: "Git's value, as a whole-object update serializes it",
+  by: "serialization",
+};
+
+/**
+ * Whether the entry may keep a changed value. Adding one member inside an atomic list takes over the whole list, so
+ * such a value is allowed if every difference inside it is.
+ */
+export function allowChange(
+  entry: ManagerEntry,
+  change: Mismatch,
+  context: Context,
+): Allowance | undefined {
+  const { id, object, rules } = context;
+  const place = { id, path: formatPath(change.path), isSetByGit: true, git: object.git };
+  const rule = findAllowRule(entry, place, rules);
+  if (rule !== undefined) return allowedBy(rule);
+  if (change.live === undefined || change.desired === undefined) return undefined;
+  const inside = findMismatches(change).map((each) => allowMismatch(entry, each, context));
+  if (inside.includes(undefined)) return undefined;
+  return inside.find((each) => each !== SERIALIZED) ?? inside[0];
+}
+
+function allowedBy(rule: AllowRule): Allowance {
+  return { why: nameAllowRule(rule), by: rule.integration === undefined ? "rule" : "integration" };
+}
+
+function allowMismatch(
+  entry: ManagerEntry,
+  mismatch: Mismatch,
+  context: Context,
+): Allowance | undefined {
+  const { id, object, rules } = context;
+  const { path, live = null, desired } = mismatch;
+  const isSetByGit = desired !== undefined;
+  const place = { id, path: formatPath(path), isSetByGit, git: object.git };
+  const rule = findAllowRule(entry, place, rules);
+  if (rule !== undefined && rule.paths.length > 0) return allowedBy(rule);
+  if (isBuiltInKind(object.live) || !mayInfer(entry, place.path, rules)) return undefined;
+  if (isSetByGit) return isReserialized(entry, mismatch, object) ? SERIALIZED : undefined;
+  // Another item changes the list that Git sets.
+  if (path.at(-1)?.kind !== "field") return undefined;
+  const why = inferAllowance(entry, path, context);
+  if (why === undefined) return undefined;
+  return isZero(live) ? SERIALIZED : { why, by: "controller" };
+}
+
+/** A controller's Go types also drop zero values from fields tagged `omitempty`. */
+function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: ManagedObject): boolean {
+  if (mismatch.live !== undefined) return isCanonicalForm(mismatch);
+  return isZero(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
+}
+
+function isZero(value: Json): boolean {
+  return value === 0 || value === false || isEmpty(value);
+}

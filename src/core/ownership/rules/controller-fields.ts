@@ -1,0 +1,127 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey } from "../../object/object-id.ts";
+import { nodeAt } from "../fields/field-set.ts";
+import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "../fields/path.ts";
+import { matchesPattern } from "../fields/pattern.ts";
+import { resolvePath, setsPath } from "../fields/resolution.ts";
+import { isAttributable, isDeployTool } from "./managers.ts";
+
+/** A live object and its manifest. */
+export interface ManagedObject {
+  readonly live: JsonObject;
+  readonly git: JsonObject;
+}
+
+const DATA_FIELDS = ["data", "binaryData"];
+const STATUS: FieldPath = [{ kind: "field", name: "status" }];
+const FINALIZERS: FieldPath = [
+  { kind: "field", name: "metadata" },
+  { kind: "field", name: "finalizers" },
+];
+
+/** Why a program may keep a field that Git does not set although no rule names it, or `undefined` if it may not. */
+export function explainAddition(
+  entry: ManagerEntry,
+  path: FieldPath,
+  object: ManagedObject,
+): string | undefined {
+  const pointer = formatPath(path);
+  if (givesNoData(object.git) && isFilledData(entry, pointer)) {
+    return "Git gives it no data, and a program filled it";
+  }
+  const role = findControllerRole(entry, object);
+  const isCustom = !isBuiltInKind(object.live);
+  if (role !== undefined && (isCustom || isControllerMetadata(pointer, role))) {
+    return `added by the object's controller, which ${role}`;
+  }
+  return isCustom && isEmptyMember(entry, path, object.live)
+    ? "an empty member from a whole-object update"
+    : undefined;
+}
+
+/** Whether it is a Secret or ConfigMap without data. A TLS Secret must list its keys, so placeholders do not count. */
+export function givesNoData(manifest: JsonObject): boolean {
+  const kind = kindKey(idOf(manifest));
+  if (kind !== "Secret" && kind !== "ConfigMap") return false;
+  return DATA_FIELDS.every((field) =>
+    Object.values(objectAt(manifest, field) ?? {}).every(
+      (each) => kind === "Secret" && isPlaceholder(each),
+    ),
+  );
+}
+
+/** Base64 for nothing, a newline, and the `{}` that a registry Secret requires. */
+export function isPlaceholder(value: Json): boolean {
+  return (
+    value === null || (typeof value === "string" && ["", "Cg==", "e30=", "e30K"].includes(value))
+  );
+}
+
+/** Programs note in annotations what they have written, and write it again if those are removed. */
+function isFilledData(entry: ManagerEntry, pointer: string): boolean {
+  const isNote = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
+  return DATA_FIELDS.some(
+    (name) =>
+      matchesPattern(`/${name}`, pointer) ||
+      (isNote && nodeAt(entry.fields, [{ kind: "field", name }]) !== undefined),
+  );
+}
+
+type ControllerRole = "writes its status" | "holds a finalizer";
+
+/** What shows that a program is the object's controller. */
+export function findControllerRole(
+  entry: ManagerEntry,
+  { live, git }: ManagedObject,
+): ControllerRole | undefined {
+  if (isDeployTool(entry) || !isAttributable(entry)) return undefined;
+  const sets = readManagerEntries(live)
+    .entries.filter(({ manager }) => manager === entry.manager)
+    .map(({ fields }) => fields);
+  if (sets.some((set) => (nodeAt(set, STATUS)?.children.nodes.size ?? 0) > 0)) {
+    return "writes its status";
+  }
+  const holdsFinalizer = sets
+    .flatMap((set) => [...(nodeAt(set, FINALIZERS)?.children.nodes.values() ?? [])])
+    .some(({ element }) => !setsPath(git, [...FINALIZERS, element]));
+  return holdsFinalizer ? "holds a finalizer" : undefined;
+}
+
+/** Anyone who may edit an object may add a finalizer, and labels of built-in kinds can grant rights. */
+function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
+  return (
+    matchesPattern("/metadata/annotations", pointer) ||
+    (role === "writes its status" && matchesPattern("/metadata/labels", pointer))
+  );
+}
+
+/** An empty selector selects everything, and an empty label is a label. */
+const MEANINGFUL_WHEN_EMPTY = /selector$|^labels$|^annotations$/i;
+
+/** Go clients serialize unset struct fields, so an update of the whole object adds members such as `auth: {}`. */
+function isEmptyMember(entry: ManagerEntry, path: FieldPath, live: JsonObject): boolean {
+  if (entry.operation !== "Update" || isDeployTool(entry)) return false;
+  if (path.some((each) => each.kind === "field" && MEANINGFUL_WHEN_EMPTY.test(each.name))) {
+    return false;
+  }
+  const found = resolvePath(live, path);
+  return found.kind === "found" && isEmpty(found.value);
+}
+
+/** Whether a value holds nothing but empty maps, lists and strings. */
+export function isEmpty(value: Json): boolean {
+  if (isJsonList(value)) return value.length === 0;
+  if (!isJsonObject(value)) return value === null || value === "";
+  return Object.entries(value).every(
+    ([name, member]) => !MEANINGFUL_WHEN_EMPTY.test(name) && isEmpty(member),
+  );
+}

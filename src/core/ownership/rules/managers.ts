@@ -1,0 +1,86 @@
+import type { ManagerEntry } from "../fields/manager-entry.ts";
+
+/** How a rule names field managers. A regular expression is anchored only if it says so. */
+export type ManagerPattern =
+  | { readonly kind: "exact" | "prefix"; readonly text: string }
+  | { readonly kind: "regex"; readonly pattern: RegExp };
+
+/** Compiles `name`, `prefix*` or `/regex/`. The configuration parser has validated the text. */
+export function compilePattern(text: string): ManagerPattern {
+  if (text.length > 2 && text.startsWith("/") && text.endsWith("/")) {
+    return { kind: "regex", pattern: new RegExp(text.slice(1, -1)) };
+  }
+  if (text.endsWith("*")) return { kind: "prefix", text: text.slice(0, -1) };
+  return { kind: "exact", text };
+}
+
+export function matchesManager(pattern: ManagerPattern, manager: string): boolean {
+  switch (pattern.kind) {
+    case "exact":
+      return manager === pattern.text;
+    case "prefix":
+      return manager.startsWith(pattern.text);
+    case "regex":
+      // Unlike `test`, `search` ignores the expression's `lastIndex`.
+      return manager.search(pattern.pattern) >= 0;
+  }
+}
+
+/** Name prefixes of command lines, consoles, browsers and scripts. */
+const PEOPLE: readonly string[] = [
+  "kubectl",
+  "k9s",
+  "rancher",
+  "headlamp",
+  "lens",
+  "Mozilla",
+  "node-fetch",
+];
+
+/** Whether a person is behind a field manager, judging by its name and `reports.people`. */
+export function isPersonLike(manager: string, people: readonly ManagerPattern[]): boolean {
+  return (
+    manager === "oc" ||
+    PEOPLE.some((start) => manager.startsWith(start)) ||
+    people.some((pattern) => matchesManager(pattern, manager))
+  );
+}
+
+const DEPLOY_TOOLS: ReadonlySet<string> = new Set([
+  "argocd-application-controller",
+  "argocd-controller",
+  "helm",
+  "helm-controller",
+  "kapp",
+  "kubectl-client-side-apply",
+  "kustomize-controller",
+]);
+
+/** Whether the manager applies manifests, as Lockstep does. Its fields come from an older manifest, not from a controller. */
+export function isDeployTool({ manager }: ManagerEntry): boolean {
+  return DEPLOY_TOOLS.has(manager);
+}
+
+/** The API server merges the fields of several managers into these entries. */
+const MERGED_MANAGERS: readonly string[] = ["before-first-apply", "ancient-changes"];
+
+/** Whether the entry's name says who wrote its fields. */
+export function isAttributable(entry: ManagerEntry): boolean {
+  return !MERGED_MANAGERS.includes(entry.manager);
+}
+
+/** What tells Lockstep and people from other programs. */
+export interface KnownManagers {
+  /** Our field manager. */
+  readonly manager: string;
+  /** Our earlier names. If it holds our present name, our own Update entries are migrated too. */
+  readonly renamedFrom: readonly string[];
+  /** `reports.people`. */
+  readonly people?: readonly ManagerPattern[];
+}
+
+/** Whether the entry is neither a person's nor Lockstep's. */
+export function isProgram({ manager }: ManagerEntry, known: KnownManagers): boolean {
+  const isOurs = manager === known.manager || known.renamedFrom.includes(manager);
+  return !isOurs && !isPersonLike(manager, known.people ?? []);
+}

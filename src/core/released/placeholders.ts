@@ -1,0 +1,30 @@
+import type { JsonObject } from "../object/json.ts";
+import { idOf } from "../object/live-object.ts";
+import { kindKey } from "../object/object-id.ts";
+import { leavesOf } from "../ownership/fields/field-set.ts";
+import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+import { matchesPattern } from "../ownership/fields/pattern.ts";
+import { resolvePath } from "../ownership/fields/resolution.ts";
+import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import { givesNoData, isPlaceholder } from "../ownership/rules/controller-fields.ts";
+import { BUNDLES } from "./ca-injection.ts";
+import type { ReleasedPath } from "./released-path.ts";
+
+/** The CA bundles, and the keys of a Secret without data, that are blank in Git and that a program has filled. */
+export function findFilledPlaceholders(
+  { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },
+  rules: OwnershipRules | undefined,
+): readonly ReleasedPath[] {
+  const pattern = givesNoData(body) ? "/data/*" : BUNDLES.get(kindKey(idOf(body)));
+  if (pattern === undefined || live === undefined || rules === undefined) return [];
+  return readManagerEntries(live).entries.flatMap((entry) =>
+    leavesOf(entry.fields).flatMap((place): readonly ReleasedPath[] => {
+      const path = formatPath(place);
+      if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];
+      const wanted = resolvePath(body, place);
+      if (wanted.kind === "missing" || !isPlaceholder(wanted.value)) return [];
+      return [{ kind: "place", path, by: "controller", holder: "a program", isPlaceholder: true }];
+    }),
+  );
+}

@@ -1,0 +1,110 @@
+import { blameObject } from "../../../src/agent/operations/blame.ts";
+import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { idOf } from "../../../src/core/object/live-object.ts";
+import { targetOf } from "../cluster/kube-client.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
+import { eventually } from "../runner/eventually.ts";
+import { passes, passUntil } from "../stack/follow-stack.ts";
+import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
+import { untilSeen } from "../stack/until-seen.ts";
+
+/** Serves a kind with a status subresource and no schema. */
+export async function serveKind(kind: string, group: string, subresources: JsonObject = {}) {
+  const plural = `${kind.toLowerCase()}s`;
+  const openAPIV3Schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const version = { name: "v1", served: true, storage: true, schema: { openAPIV3Schema } };
+  const versions = [{ ...version, subresources: { status: {}, ...subresources } }];
+  await admin().create({
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
+  });
+  await eventually(`${kind} is served`, async () =>
+    admin().list({ apiVersion: `${group}/v1`, kind }),
+  );
+}
+
+/** An object in Git that Lockstep, operators and people write to. */
+export class OperatedObject {
+  stack: TestStack;
+  readonly #manifest: JsonObject;
+  readonly #options: TestStackOptions;
+
+  private constructor(stack: TestStack, manifest: JsonObject, options: TestStackOptions) {
+    this.stack = stack;
+    this.#manifest = manifest;
+    this.#options = options;
+  }
+
+  /** Syncs the manifests. The first one is the object. */
+  static async open(options: TestStackOptions, manifest: JsonObject, ...others: JsonObject[]) {
+    const object = new OperatedObject(await openTestStack(options), manifest, options);
+    await object.commit(manifest, ...others);
+    return object;
+  }
+
+  get target() {
+    const target = targetOf(this.#manifest);
+    return target.kind.endsWith("WebhookConfiguration")
+      ? target
+      : targetIn(this.stack.namespace, this.#manifest);
+  }
+
+  async commit(...manifests: JsonObject[]): Promise<StackStatus> {
+    const commit = await this.stack.commit(manifestFiles(...manifests));
+    await passUntil(this.stack, "the commit is applied", ({ objects }) =>
+      objects.some(
+        ({ id, appliedRevision }) =>
+          id.split(/[./]/)[0] === this.target.kind && appliedRevision === commit,
+      ),
+    );
+    return this.reconcile();
+  }
+
+  async patch(as: string, merge: JsonObject, subresource = ""): Promise<void> {
+    await admin().patch(this.target, { merge }, { as, subresource });
+  }
+
+  /** Reads the whole object and sends it back with this spec, as a typed Go client does. */
+  async update(as: string, spec: JsonObject, metadata: JsonObject = {}): Promise<void> {
+    const live = await this.live();
+    const annotations = {
+      ...objectAt(live, "metadata", "annotations"),
+      ...objectAt(metadata, "annotations"),
+    };
+    const merged = { ...objectAt(live, "metadata"), ...metadata, annotations };
+    await admin().update({ ...live, metadata: merged, spec }, { as });
+  }
+
+  async reconcile(): Promise<StackStatus> {
+    await untilSeen(this.stack, this.target);
+    await passes(this.stack, 1);
+    await untilSeen(this.stack, this.target);
+    return this.stack.pass();
+  }
+
+  /** Continues with an agent that remembers nothing. */
+  async restart(config = this.#options.config ?? []): Promise<StackStatus> {
+    this.stack = await openTestStack({ ...this.#options, config, like: this.stack });
+    await this.stack.pass();
+    return this.reconcile();
+  }
+
+  async live(): Promise<JsonObject> {
+    return admin().get(this.target);
+  }
+
+  /** What `blame` says about the owners of a path. */
+  async why(path: string): Promise<string> {
+    const answer = await blameObject(this.stack.stack, idOf(await this.live()));
+    if (answer.kind !== "found") throw new Error(`blame answers ${answer.kind}`);
+    const { fields, unowned = [] } = answer.blame;
+    const owners = fields.find((each) => each.path === path)?.owners;
+    return (owners ?? unowned.filter((each) => each.path === path))
+      .map(({ why }) => why)
+      .join("; ");
+  }
+}

@@ -1,0 +1,130 @@
+import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { allowChange } from "../../../../src/core/drift/allowed-changes.ts";
+import { idOf } from "../../../../src/core/object/live-object.ts";
+import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
+import { inferAllowance, isAllowed } from "../../../../src/core/ownership/rules/allow-rules.ts";
+import { compilePattern } from "../../../../src/core/ownership/rules/managers.ts";
+import { ownershipRules } from "../../../support/drift/drift-finding.ts";
+
+const ROLES = {
+  status: { "f:status": { "f:phase": {} } },
+  finalizer: { "f:metadata": { "f:finalizers": { 'v:"x/y"': {} } } },
+  none: { "f:spec": {} },
+};
+const BUCKET = { apiVersion: "example.org/v1", kind: "Bucket" };
+const SERVICE = { apiVersion: "v1", kind: "Service" };
+const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" };
+const ROUTES = { apiVersion: "networking.istio.io/v1", kind: "VirtualService" };
+const RULES = {
+  ...ownershipRules(),
+  people: [compilePattern("console")],
+  revertPaths: ["/spec/pinned"],
+};
+
+function written(git, manager, role, rest = {}) {
+  const managedFields = [{ manager, operation: "Update", fieldsV1: ROLES[role] }];
+  const live = { ...git, ...rest, metadata: { managedFields } };
+  const [entry] = readManagerEntries(live).entries;
+  return { entry, id: idOf(live), object: { live, git }, rules: RULES };
+}
+
+function fields(path: string) {
+  return path.split(".").map((name) => ({ kind: "field", name }) as const);
+}
+
+describe("an addition that no rule names", () => {
+  const spec = { region: "north", auth: { users: [] }, podSelector: {}, peers: [{}] };
+  test.each([
+    ["spec.region", "operator", "status", true, BUCKET],
+    ["spec.region", "operator", "finalizer", true, BUCKET],
+    [
+      "spec.region",
+      "operator",
+      "finalizer",
+      false,
+      { ...BUCKET, metadata: { finalizers: ["x/y"] } },
+    ],
+    ["spec.region", "operator", "none", false, BUCKET],
+    ["spec.pinned", "operator", "status", false, BUCKET],
+    ["spec.region", "kubectl-patch", "status", false, BUCKET],
+    ["spec.region", "console", "status", false, BUCKET],
+    ["spec.region", "kustomize-controller", "status", false, BUCKET],
+    ["spec.region", "before-first-apply", "finalizer", false, BUCKET],
+    ["spec.auth", "script", "none", true, BUCKET],
+    ["spec.auth", "kubectl-edit", "none", false, BUCKET],
+    ["spec.podSelector", "script", "none", false, BUCKET],
+    ["spec.peers", "script", "none", false, BUCKET],
+    ["spec.auth", "operator", "status", false, SERVICE],
+    ["metadata.labels.a", "operator", "status", true, SERVICE],
+    ["metadata.labels.a", "operator", "finalizer", false, SERVICE],
+    ["metadata.annotations.a", "operator", "finalizer", true, SERVICE],
+    ["metadata.annotations.a", "operator", "none", false, SERVICE],
+    ["binaryData.a", "script", "none", true, CONFIG_MAP],
+    ["data.a", "script", "none", false, { ...CONFIG_MAP, data: { b: "" } }],
+    ["metadata.annotations.a", "script", "none", false, CONFIG_MAP],
+  ])("%s by %s (role: %s) stays: %s", (path, manager, role, stays, git) => {
+    const { entry, ...context } = written(git, manager, role, { spec });
+    expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(stays);
+    expect(
+      inferAllowance(entry, fields(path), { ...context, rules: { ...RULES, isStrict: true } }),
+    ).toBeUndefined();
+  });
+});
+
+describe("a controller's change inside an atomic list", () => {
+  test.each([
+    ["[{a: 1}]", "[{a: 1, b: {c: null}}]", "serialization"],
+    ["[{a: 1, b: false}]", "[{a: 1}]", "serialization"],
+    ["[{a: 1h}]", "[{a: 1h0m0s}]", "serialization"],
+    [
+      "[{limits: {gpu: 1, memory: 1.5Gi}}]",
+      "[{limits: {gpu: '1', memory: 1536Mi}}]",
+      "serialization",
+    ],
+    ["[{a: 1}]", "[{a: 1, b: {}, c: 2}]", "controller"],
+    ["[{a: 1h}]", "[{a: 1h0m1s}]", undefined],
+    ["[{memory: 1G}]", "[{memory: 1Gi}]", undefined],
+    ["[{version: '1.10'}]", "[{version: '1.1'}]", undefined],
+    ["[{a: 1, b: true}]", "[{a: 1}]", undefined],
+    ["[{a: 1}]", "[{a: 2, b: {}}]", undefined],
+    ["[{a: 1}]", "[{a: 1}, {}]", undefined],
+    ["[{name: a}]", "[{name: a}, {name: b}]", undefined],
+    ["[{name: a}, {name: b}]", "[{name: b}, {name: a}]", undefined],
+    ["[{name: a}]", "[]", undefined],
+  ])("from %s to %s is allowed by %s", (desired, live, by) => {
+    const { entry, ...context } = written(BUCKET, "operator", "status");
+    const change = { path: fields("spec.items"), desired: parse(desired), live: parse(live) };
+    expect(allowChange(entry, change, context)?.by).toBe(by);
+  });
+});
+
+describe("catalogue rules", () => {
+  test.each([
+    ["[{name: a, route: [{host: x, weight: 80}]}]", "integration"],
+    ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
+    ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],
+  ])("the routes %s of Argo Rollouts are allowed by %s", (live, by) => {
+    const { entry, ...context } = written(ROUTES, "rollouts-controller", "none");
+    const desired = parse("[{name: a, route: [{host: x, weight: 100}]}]");
+    expect(
+      allowChange(entry, { path: fields("spec.http"), desired, live: parse(live) }, context)?.by,
+    ).toBe(by);
+  });
+
+  const range = "/metadata/annotations/openshift.io~1sa.scc.uid-range";
+  test.each([
+    ["Namespace", range, "cluster-policy-controller", true, {}],
+    ["Namespace", range, "kubectl-annotate", false, {}],
+    ["Namespace", "/metadata/labels/field.cattle.io~1projectId", "rancher", true, {}],
+    ["Namespace", "/metadata/labels/team", "rancher", false, {}],
+    ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],
+    ["Secret", "/data/a", "controller", false, {}],
+  ])("on a %s, %s added by %s stays: %s", (kind, path, manager, stays, annotations) => {
+    const git = { apiVersion: "v1", kind, metadata: { annotations } };
+    const { entry, id } = written(git, manager, "none");
+    expect(isAllowed(entry, { id, path, git }, RULES)).toBe(stays);
+    expect(isAllowed(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
+    expect(isAllowed(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
+  });
+});
