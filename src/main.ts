@@ -5,15 +5,19 @@ import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
 import { digests, sha256 } from "./adapters/digest/digests.ts";
 import { createExternal } from "./adapters/external/create-external.ts";
-import { readConfigFile } from "./adapters/files/config-file.ts";
+import { createConfigFile, readConfigFile } from "./adapters/files/config-file.ts";
 import { watchText } from "./adapters/files/file-watch.ts";
+import { openSnapshot } from "./adapters/files/folder-snapshot.ts";
 import { openFolder } from "./adapters/files/folder-source.ts";
 import { openHookSecret } from "./adapters/files/hook-secret.ts";
 import { typedPath } from "./adapters/files/paths.ts";
+import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
-import { openOffers } from "./adapters/forge/connection.ts";
+import { openForge, openOffers } from "./adapters/forge/connection.ts";
+import { NO_REPORT_BRANCH } from "./adapters/git/branches/no-report-branch.ts";
 import { openLedger } from "./adapters/git/branches/report-branch.ts";
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
+import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
 import { openPreviewed, openSource } from "./adapters/git/source.ts";
 import { chooseSurroundings, seedExample } from "./adapters/git/surroundings.ts";
@@ -29,7 +33,7 @@ import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/siblings/registry.ts";
-import type { Command } from "./cli/arguments/command.ts";
+import type { Command, PreviewOf } from "./cli/arguments/command.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
 import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts";
 import { openScreen } from "./cli/context/screen.ts";
@@ -44,6 +48,7 @@ import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/base/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
+import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 
 const environment = readEnvironment(process.env);
@@ -150,8 +155,9 @@ function makeOutside(command: { readonly config: string }, version: string): Out
     },
     openStack: async (config, stack, preview) =>
       openWholeStack({ config, stack, configFolder, version, preview }),
-    openSource: (config, stack) =>
-      openSource(stack.source, surroundingsOf(config, stack, configFolder)),
+    openSource: (config, stack, preview = {}) =>
+      sourceOf(stack, surroundingsOf(config, stack, configFolder), preview),
+    ...makeSetupTools(configFolder, version),
     openRenderers: (config, stack) =>
       openRenderers(stack, surroundingsOf(config, stack, configFolder), process.env),
     findFolder: openFolder,
@@ -192,19 +198,76 @@ function makeOutside(command: { readonly config: string }, version: string): Out
   };
 }
 
+type SetupTools = Pick<
+  Outside,
+  | "inspect"
+  | "openForge"
+  | "locateSource"
+  | "checkPush"
+  | "createFile"
+  | "temporaryFolder"
+  | "isInPod"
+  | "version"
+>;
+
+function makeSetupTools(configFolder: string, version: string): SetupTools {
+  return {
+    inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
+    openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
+    locateSource: async (typed, folders) =>
+      locateSource(typed, folders, {
+        ...environment,
+        workDir: await temporaryFolder(),
+        configFolder: process.cwd(),
+        token: tokenOf(typed),
+      }),
+    checkPush: async (config, stack) =>
+      checkPushAccess(stack.source, surroundingsOf(config, stack, configFolder)),
+    createFile: createConfigFile,
+    temporaryFolder,
+    isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
+    version,
+  };
+}
+
+async function temporaryFolder(): Promise<string> {
+  const folder = await makeTemporaryFolder("lockstep-");
+  process.once("exit", () => folder.remove());
+  return folder.path;
+}
+
+/** A container's user may have neither HOME nor a passwd entry. */
+function homeFolder(): string {
+  try {
+    return homedir();
+  } catch {
+    return "/nonexistent";
+  }
+}
+
+function sourceOf(
+  { source }: StackConfig,
+  surroundings: Parameters<typeof openSource>[1],
+  preview: PreviewOf,
+): SourcePort {
+  return preview.adHoc === "working-tree"
+    ? openSnapshot(source.url, source.path)
+    : openPreviewed(source, surroundings, preview);
+}
+
 async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = to;
-  const isEmbedded = config.cluster.connect === "embedded";
-  const running = isEmbedded ? await startEmbedded(config, configFolder) : undefined;
-  connection ??= connect(to, running?.kubeconfig);
-  const { cluster, lease, findServer } = connection;
+  const { cluster, lease, findServer } = await connectOnce(to);
   const surroundings = surroundingsOf(config, stack, configFolder);
   const commits = chooseCommitter(config, stack, configFolder);
   const setup = makeSetup(config, stack, {
     ports: {
       cluster,
-      source: openPreviewed(stack.source, surroundings, preview),
-      ledger: openLedger(stack.source, { branch: stack.reports.branch, ...commits }, surroundings),
+      source: sourceOf(stack, surroundings, preview),
+      ledger:
+        preview.adHoc === undefined
+          ? openLedger(stack.source, { branch: stack.reports.branch, ...commits }, surroundings)
+          : NO_REPORT_BRANCH,
       offers: openOffers(stack, commits, {
         ...surroundings,
         forgeToken: tokenOf(stack.reports.pullRequest),
@@ -229,8 +292,17 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
   return { stack: new Reconciler(setup, registry), lease };
 }
 
+type ClusterToOpen = Pick<StackToOpen, "config" | "configFolder" | "version">;
+
+async function connectOnce(to: ClusterToOpen): Promise<NonNullable<typeof connection>> {
+  const isEmbedded = to.config.cluster.connect === "embedded";
+  const running = isEmbedded ? await startEmbedded(to.config, to.configFolder) : undefined;
+  connection ??= connect(to, running?.kubeconfig);
+  return connection;
+}
+
 function connect(
-  { config, configFolder, version }: StackToOpen,
+  { config, configFolder, version }: ClusterToOpen,
   kubeconfig: string | undefined,
 ): NonNullable<typeof connection> {
   const { concurrency, name: manager, namespace } = config.agent;
@@ -238,7 +310,7 @@ function connect(
     credentials: chooseCredentials(config.cluster, {
       configFolder,
       environment: environment.kubeconfig,
-      home: homedir(),
+      home: homeFolder(),
       embedded: kubeconfig,
     }),
     // An embedded cluster in another process may come back on another port.

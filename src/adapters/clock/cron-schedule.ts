@@ -5,13 +5,13 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 const LOOK_MS_MAX = 60_000;
 
 /**
- * Cron schedules in the machine's time zone; node-cron reads the expressions. Whatever the clock does, the next run is the next
+ * Cron schedules in UTC, which has no repeated hour; node-cron reads the expressions. Whatever the clock does, the next run is the next
  * time of the schedule, and times that were missed make one run together: node-cron's own timer would step through each of
  * them and wait for one that the clock has left behind.
  */
 export const cronSchedule: SchedulePort = {
   repeat(expression, callback) {
-    const task = createTask(expression, () => {});
+    const task = createTask(expression, () => {}, { timezone: "UTC" });
     let timer: NodeJS.Timeout | undefined;
     function plan(): void {
       const [next] = task.getNextRuns(1);

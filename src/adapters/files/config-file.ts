@@ -1,8 +1,25 @@
-import { readFile } from "node:fs/promises";
-import type { Parsed } from "../../core/base/problem.ts";
+import { readFile, writeFile } from "node:fs/promises";
+import type { Parsed, Problem } from "../../core/base/problem.ts";
 import { refuseConfigFile } from "../../core/config/parsing/parser.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadable } from "../../core/messages/errors.ts";
+
+/** Writes a new configuration file. An existing file is a problem. */
+export async function createConfigFile(path: string, text: string): Promise<readonly Problem[]> {
+  try {
+    await writeFile(path, text, { flag: "wx" });
+    return [];
+  } catch (error) {
+    if (!(error instanceof Error && "code" in error)) throw error;
+    const what =
+      error.code === "EEXIST"
+        ? "the file already exists"
+        : `cannot write the file (${String(error.code)})`;
+    return [
+      { where: path, what, expected: "another file with --config, or --dry-run to print it" },
+    ];
+  }
+}
 
 /** The text of the configuration file, `undefined` when there is no such file; a problem when it cannot be read. */
 export async function readConfigFile(path: string): Promise<Parsed<string | undefined>> {

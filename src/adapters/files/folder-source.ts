@@ -83,7 +83,7 @@ export async function openFolder(written: string): Promise<Parsed<LocalPath>> {
 }
 
 /** Symlinks and kustomize bases may point anywhere in the enclosing repository. */
-function findWorkTree(folder: string): string | undefined {
+export function findWorkTree(folder: string): string | undefined {
   if (existsSync(join(folder, ".git"))) return folder;
   return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
 }

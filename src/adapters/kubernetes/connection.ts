@@ -1,5 +1,6 @@
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { KubernetesCluster } from "./cluster.ts";
@@ -11,6 +12,7 @@ import {
   loadCredentials,
 } from "./credentials/credentials.ts";
 import { HttpClient } from "./http/client.ts";
+import { createInspector } from "./inspector.ts";
 import { KubernetesLease } from "./lease.ts";
 
 export interface ConnectOptions {
@@ -41,6 +43,7 @@ export function connectKubernetes(options: ConnectOptions): {
     account: { readonly namespace: string; readonly name: string } | undefined,
   ) => ClusterPort;
   readonly lease: LeasePort;
+  readonly inspector: ClusterInspector;
   /** Where the credentials lead. @throws {ClusterError} */
   readonly findTarget: () => Promise<Pick<Credentials, "server" | "context" | "namespace">>;
   /** URL of the API server. @throws {ClusterError} */
@@ -58,7 +61,7 @@ export function connectKubernetes(options: ConnectOptions): {
   });
   const client = new HttpClient({ credentials, userAgent, concurrency });
   const cluster = new KubernetesCluster({ client, manager, concurrency, log });
-  return {
+  const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget"> = {
     cluster,
     clusterAs: (account) =>
       account === undefined
@@ -68,6 +71,10 @@ export function connectKubernetes(options: ConnectOptions): {
       const target = await credentials.get();
       return { server: target.server, context: target.context, namespace: target.namespace };
     },
+  };
+  return {
+    ...access,
+    inspector: createInspector(client, access),
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
   };

@@ -1,3 +1,7 @@
+import type { TypedSource } from "../../ports/source-locator.ts";
+
+export const DEFAULT_CONFIG = "agent.config.yaml";
+
 /** How the result on stdout is written. */
 type Output = "text" | "json";
 
@@ -8,6 +12,18 @@ export interface CommandOptions {
   readonly output: Output;
   /** Only this stack; `undefined`: all of the configuration. */
   readonly stack: string | undefined;
+  readonly namespace?: string | undefined;
+  /** These two replace the settings of the configuration. */
+  readonly context?: string | undefined;
+  readonly kubeconfig?: string | undefined;
+}
+
+/** The argument of `plan` and `sync`. */
+export interface SourceOptions {
+  /** Used instead of a configuration file. */
+  readonly source?: TypedSource;
+  /** The argument is a plain name: a stack if there is a configuration file, and otherwise a folder. */
+  readonly mayBeStack?: boolean;
 }
 
 /** What a plan is of, in place of the branch's tip. */
@@ -16,11 +32,13 @@ export interface PreviewOf {
   readonly ref?: string;
   /** A folder of the working tree in place of the stack's path. */
   readonly folder?: string;
+  /** The source comes from the command line, and gets no report branch. */
+  readonly adHoc?: "committed" | "working-tree";
 }
 
-/** What a person asked for. `help` and `version` hold the text to print on stdout; they end with exit code 0. */
+/** What a person asked for. `help`, `version` and `completion` hold the text to print on stdout; they end with exit code 0. */
 export type Command =
-  | { readonly name: "help" | "version"; readonly text: string }
+  | { readonly name: "help" | "version" | "completion"; readonly text: string }
   | (CommandOptions & { readonly name: "run" | "status" | "drift" })
   | (CommandOptions & {
       readonly name: "blame";
@@ -53,13 +71,32 @@ export type Command =
       /** Without the time to read. */
       readonly isFast: boolean;
     })
+  | (CommandOptions &
+      SourceOptions & {
+        readonly name: "init";
+        /** The tool to import from, if there is no `source`. */
+        readonly from: string | undefined;
+        readonly filename: string | undefined;
+        readonly isDryRun: boolean;
+      })
   | (CommandOptions & {
-      readonly name: "sync";
-      readonly isOnePass: boolean;
-      /** The revision whose deletes a person confirms, or how it begins. */
-      readonly confirmedPrune: string | undefined;
-      readonly timeoutMs: number;
+      readonly name: "check";
+      readonly user: string | undefined;
+      readonly isSelf: boolean;
     })
+  | (CommandOptions & {
+      readonly name: "install";
+      readonly image: string | undefined;
+      readonly format: string;
+    })
+  | (CommandOptions &
+      SourceOptions & {
+        readonly name: "sync";
+        readonly isOnePass: boolean;
+        /** The revision whose deletes a person confirms, or how it begins. */
+        readonly confirmedPrune: string | undefined;
+        readonly timeoutMs: number;
+      })
   | (CommandOptions & {
       readonly name: "suspend";
       readonly reason: string;
@@ -74,7 +111,7 @@ export type Command =
       readonly isDryRun: boolean;
       readonly timeoutMs: number;
     })
-  | (CommandOptions & PreviewOf & { readonly name: "plan" })
+  | (CommandOptions & PreviewOf & SourceOptions & { readonly name: "plan" })
   | (CommandOptions & { readonly name: "graph"; readonly format: Output | "mermaid" })
   | (CommandOptions & {
       readonly name: "validate";

@@ -3,8 +3,10 @@ import type { Parsed, Problem } from "../../core/base/problem.ts";
 import { suggestKey } from "../../core/base/spelling.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "./command.ts";
+import { completionScript, SHELLS } from "./completion.ts";
+import { findConflicts } from "./conflicts.ts";
 import { buildProgram, type Heard } from "./program.ts";
-import { commandOf, previewOf, textOf, timeoutOf, type Values } from "./values.ts";
+import { commandOf, textOf, timeoutOf, type Values } from "./values.ts";
 
 /**
  * Reads the command line.
@@ -16,12 +18,27 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
   const heard: Heard = { command: undefined, text: "" };
   const program = buildProgram(version, heard);
   try {
-    program.parse(argv, { from: "user" });
+    // kubectl accepts -o=json, where Commander would read the value "=json".
+    program.parse(
+      argv.flatMap((word) => /^(-[nof])=(.*)$/.exec(word)?.slice(1) ?? word),
+      { from: "user" },
+    );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     return answerEnd(error, { heard, program, argv });
   }
-  return heard.command === undefined ? noCommand(program, argv) : readCommand(heard.command);
+  const { command } = heard;
+  if (command === undefined) return noCommand(program, argv);
+  if (command.name() === "completion") return completionOf(command.args[0] ?? "", program);
+  if (command.name() !== "version") return readCommand(command);
+  const text = program.opts()["output"] === "json" ? JSON.stringify({ version }) : version;
+  return { ok: true, value: { name: "version", text: `${text}\n` } };
+}
+
+function completionOf(shell: string, program: Program): Parsed<Command> {
+  if (!SHELLS.includes(shell))
+    return refuse([argumentProblem(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`)]);
+  return { ok: true, value: { name: "completion", text: completionScript(shell, program) } };
 }
 
 interface Asked {
@@ -121,7 +138,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...findWrongOutput(name, values),
     ...findWrongTimeout(values),
     ...findWrongRevision(values),
-    ...findConflicts(values),
+    ...findConflicts(command, values),
     ...findWrongEnd(values),
   ];
   if (problems.length > 0) return refuse(problems);
@@ -129,15 +146,20 @@ function readCommand(command: Program): Parsed<Command> {
 }
 
 function findEmpty(values: Values): readonly Problem[] {
-  return ["config", "stack"].flatMap((key) =>
+  return ["config", "stack", "namespace", "context", "kubeconfig", "image", "as"].flatMap((key) =>
     textOf(values, key) === ""
       ? [{ where: `--${key}`, what: "is empty", expected: "a value after it" }]
       : [],
   );
 }
 
+const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["graph", ["text", "mermaid", "json"]],
+  ["install", ["text", "yaml", "json", "helm-values"]],
+]);
+
 function findWrongOutput(name: string, values: Values): readonly Problem[] {
-  const known = name === "graph" ? ["text", "mermaid", "json"] : ["text", "json"];
+  const known = FORMATS.get(name) ?? ["text", "json"];
   const output = textOf(values, "output") ?? "";
   if (known.includes(output)) return [];
   const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
@@ -173,13 +195,6 @@ function findWrongEnd(values: Values): readonly Problem[] {
 
 function isMoment(text: string): boolean {
   return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
-}
-
-function findConflicts(values: Values): readonly Problem[] {
-  const { ref, folder } = previewOf(values);
-  if (ref === undefined || folder === undefined) return [];
-  const expected = "only one of the two options";
-  return [{ where: "--ref", what: "cannot be combined with --path", expected }];
 }
 
 function argumentProblem(what: string, expected: string): Problem {

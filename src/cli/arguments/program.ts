@@ -1,4 +1,5 @@
 import { Command as Program } from "commander";
+import { DEFAULT_CONFIG } from "./command.ts";
 
 /** What commander heard: the command that it came to, and the help or version text that it would print. */
 export interface Heard {
@@ -9,16 +10,46 @@ export interface Heard {
 /** Columns of the help; the same everywhere, so that what documents show is what people see. */
 const HELP_COLUMNS = 100;
 
+/** The commands that take a stack's name as their only, optional argument. */
+export const STACK_COMMANDS: ReadonlySet<string> = new Set([
+  "run",
+  "status",
+  "drift",
+  "graph",
+  "check",
+]);
+
+const TARGET = "a stack, or a Git URL or folder to use without a configuration file";
+const TOKEN_ENV = [
+  "--token-env <name>",
+  "the environment variable with the token for the URL",
+] as const;
+const REF = [
+  "--ref <ref>",
+  "the branch, tag or commit of the URL (default: its default branch)",
+] as const;
+const PATH = ["--path <folder>", "the folder in the repository at the URL"] as const;
+
 /** The commands and options as commander knows them. It neither exits nor prints: both end up in `heard`. */
 export function buildProgram(version: string, heard: Heard): Program {
   const program = new Program("lockstep")
     .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
     .version(version, "--version", "print the version")
-    .helpOption("--help", "print this help")
+    .helpOption("-h, --help", "print this help")
     .helpCommand("help [command]", "print help for a command")
-    .option("--config <file>", "path to the configuration file", "agent.config.yaml")
-    .option("--output <format>", "output format: text, json, or mermaid for graph", "text")
+    .option("--config <file>", "path to the configuration file", DEFAULT_CONFIG)
+    .option(
+      "-o, --output <format>",
+      "text or json; mermaid for graph; helm-values for install",
+      "text",
+    )
     .option("--stack <name>", "limit the command to this stack")
+    .option(
+      "-n, --namespace <name>",
+      "the namespace of an object or source, or of the stacks to select",
+    )
+    .option("--context <name>", "the kubeconfig context to use")
+    .option("--kubeconfig <file>", "the kubeconfig file to use")
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {
@@ -34,9 +65,40 @@ export function buildProgram(version: string, heard: Heard): Program {
       heard.command = command;
     });
   addCommands(program);
+  addSetup(program);
+  for (const command of program.commands) {
+    if (STACK_COMMANDS.has(command.name())) command.argument("[stack]", "limit to this stack");
+  }
   // Commander checks the arguments of a command only when it has an action.
   for (const command of program.commands) command.action(() => {});
   return program;
+}
+
+function addSetup(program: Program): void {
+  program
+    .command("init")
+    .description("write a configuration file for a repository, or from Flux or Argo CD")
+    .argument("[url]", "a Git URL or a local repository")
+    .option(...REF)
+    .option(...PATH)
+    .option(...TOKEN_ENV)
+    .option("--from <tool>", "import the objects of flux or argocd as stacks in observe mode")
+    .option("-f, --filename <file>", "read those objects from a file instead of the cluster")
+    .option("--dry-run", "print the configuration instead of writing it");
+  program
+    .command("check")
+    .description("test the cluster, Git, the forge token, rendering and permissions")
+    .option("--as <user>", "test this user (default: the installed agent, or else you)")
+    .option("--self", "test your own permissions, even if the agent is installed");
+  program
+    .command("install")
+    .description("print the manifests and roles that run the agent in the cluster")
+    .option("--image <image>", "the agent's container image");
+  program.command("version").description("print the version");
+  program
+    .command("completion")
+    .description("print a shell completion script")
+    .argument("<shell>", "bash, zsh or fish");
 }
 
 function addQuestions(program: Program): void {
@@ -50,7 +112,7 @@ function addQuestions(program: Program): void {
     )
     .argument(
       "<id>",
-      "an object ID, such as Deployment.apps/shop/web, ConfigMap/shop/settings or Namespace/shop",
+      "an object ID, such as deploy/web, ConfigMap/shop/settings or Namespace/shop",
     );
   program
     .command("consumers")
@@ -89,6 +151,10 @@ function addCommands(program: Program): void {
   program
     .command("sync")
     .description("sync once and wait until every object is ready or cannot progress")
+    .argument("[target]", TARGET)
+    .option(...REF)
+    .option(...PATH)
+    .option(...TOKEN_ENV)
     .option("--one-pass", "run one reconciliation pass and do not wait")
     .option("--timeout <duration>", "maximum time to wait", "1h")
     .option(
@@ -98,8 +164,13 @@ function addCommands(program: Program): void {
   program
     .command("plan")
     .description("show what a sync would do, without writing anything")
+    .argument("[target]", TARGET)
     .option("--ref <ref>", "plan another branch, tag or commit of the same repository")
-    .option("--path <folder>", "plan a local folder instead of the stack's source");
+    .option(
+      "--path <folder>",
+      "plan a local folder instead of the stack's source; with a URL, the folder in it",
+    )
+    .option(...TOKEN_ENV);
   program
     .command("graph")
     .description("show the dependency graph by tier, as text, Mermaid or JSON");

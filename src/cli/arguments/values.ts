@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { Command, CommandOptions, PreviewOf } from "./command.ts";
+import type { Command, CommandOptions, PreviewOf, SourceOptions } from "./command.ts";
+import { STACK_COMMANDS } from "./program.ts";
 
 /** What Commander made of the options, by their long names. */
 export type Values = Readonly<Record<string, unknown>>;
@@ -22,9 +23,46 @@ export function commandOf(command: Program, values: Values): Command {
       return { ...options, name, stack };
     case "release":
       return { ...options, name, target: stack ?? "", ...releaseOf(values) };
+    case "init":
+      return {
+        ...options,
+        name,
+        ...sourceOf(command, values),
+        from: textOf(values, "from"),
+        filename: textOf(values, "filename"),
+        isDryRun: values["dryRun"] === true,
+      };
+    case "install":
+      return { ...options, name, image: textOf(values, "image"), format: String(values["output"]) };
     default:
-      return otherCommandOf(command, values);
+      return otherCommandOf(command, {
+        ...values,
+        stack: stackArgumentOf(command, values) ?? options.stack,
+      });
   }
+}
+
+const STACK_NAME = /^[a-z0-9][a-z0-9-]*$/;
+
+export function isConfigNamed(command: Program): boolean {
+  return command.getOptionValueSourceWithGlobals("config") !== "default";
+}
+
+/** The argument, if it can only be the name of a stack. */
+export function stackArgumentOf(command: Program, values: Values): string | undefined {
+  const name = command.name();
+  const isTarget =
+    ["plan", "sync"].includes(name) && sourceOf(command, values).source === undefined;
+  return isTarget || STACK_COMMANDS.has(name) ? command.args[0] : undefined;
+}
+
+export function sourceOf(command: Program, values: Values): SourceOptions {
+  const [location] = command.args;
+  if (location === undefined) return {};
+  const mayBeStack = command.name() !== "init" && STACK_NAME.test(location);
+  if (mayBeStack && (isConfigNamed(command) || values["stack"] !== undefined)) return {};
+  const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => textOf(values, key));
+  return { source: { location, ref, path, tokenEnv }, mayBeStack };
 }
 
 function commandOnObjects(
@@ -71,6 +109,7 @@ function otherCommandOf(command: Program, values: Values): Command {
       return {
         ...options,
         name,
+        ...sourceOf(command, values),
         isOnePass: values["onePass"] === true,
         confirmedPrune: textOf(values, "confirmPrune"),
         timeoutMs: timeoutOf(values),
@@ -86,7 +125,9 @@ function otherCommandOf(command: Program, values: Values): Command {
     case "demo":
       return { ...options, name, isFast: values["fast"] === true };
     case "plan":
-      return { ...options, name, ...previewOf(values) };
+      return { ...options, name, ...previewOf(values), ...sourceOf(command, values) };
+    case "check":
+      return { ...options, name, user: textOf(values, "as"), isSelf: values["self"] === true };
     case "drift":
     case "status":
     case "cluster":
@@ -102,7 +143,7 @@ function pathOf(
   { stack }: CommandOptions,
 ): Pick<Extract<Command, { name: "validate" }>, "path" | "isConfigOptional"> {
   const [path] = command.args;
-  const isNamed = command.getOptionValueSourceWithGlobals("config") !== "default";
+  const isNamed = isConfigNamed(command);
   return { path, isConfigOptional: path !== undefined && !isNamed && stack === undefined };
 }
 
@@ -111,6 +152,9 @@ function optionsOf(values: Values): CommandOptions {
     config: textOf(values, "config") ?? "",
     output: values["output"] === "json" ? "json" : "text",
     stack: textOf(values, "stack"),
+    namespace: textOf(values, "namespace"),
+    context: textOf(values, "context"),
+    kubeconfig: textOf(values, "kubeconfig"),
   };
 }
 

@@ -1,11 +1,20 @@
 import type { Mode } from "../../core/base/mode.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { renderGraph } from "../../core/graph/diagram.ts";
+import { describeGraph } from "../../core/graph/document.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
+import type { Command } from "../arguments/command.ts";
+import { checkOutAll } from "../context/checkouts.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { renderProblems, showProblems } from "../output/errors.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { renderJson } from "../output/json.ts";
 
 /** The modes of the objects that are not enforced. */
-export function graphModes(
+function graphModes(
   manifests: readonly Manifest[],
   { mode, modes }: Pick<StackConfig, "mode" | "modes">,
 ): ReadonlyMap<ObjectKey, Mode> {
@@ -16,4 +25,38 @@ export function graphModes(
       return chosen === "enforce" ? [] : [[objectKey(manifest.id), chosen]];
     }),
   );
+}
+
+export async function showGraph(
+  command: Extract<Command, { name: "graph" }>,
+  { config, stacks }: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const checked = await checkOutAll(stacks, config, outside);
+  const problems = checked.flatMap((each) => (each.ok ? [] : each.problems));
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  const values = checked.flatMap((each, index) => {
+    const stack = stacks[index];
+    if (!each.ok || stack === undefined) return [];
+    const { desired } = each.value;
+    return [{ name: stack.name, desired, modes: graphModes(desired.manifests, stack) }];
+  });
+  const { format } = command;
+  if (format === "json" || command.output === "json") {
+    const documents = values.map(({ name, desired, modes }) => ({
+      name,
+      revision: desired.revision,
+      ...describeGraph(desired.graph, modes),
+    }));
+    outside.stdout(renderJson({ stacks: documents }));
+  } else {
+    const text = values.map(({ desired, modes }) =>
+      renderGraph(desired.graph, format === "mermaid" ? "mermaid" : "text", modes),
+    );
+    outside.stdout(text.join("\n"));
+  }
+  const refused = values.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
+  if (refused.length === 0) return EXIT_CODES.inSync;
+  outside.stderr.write(renderProblems(refused, outside.stderr.palette));
+  return EXIT_CODES.open;
 }

@@ -1,6 +1,13 @@
+import { readWatchedStatus } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isRemoteUrl } from "../../core/source/address.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
+import { renderStatus } from "../status/report.ts";
 
 /**
  * The status of a stack that no agent has looked at: whether its repository is there is all that can be said. A remote one is
@@ -9,4 +16,18 @@ import { isRemoteUrl } from "../../core/source/address.ts";
 export async function describeUnseen(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();
   return { ...stack.status, refusals: stack.errors.list() };
+}
+
+/** What the agent last wrote into the stacks' parents. */
+export async function showStatus(
+  command: CommandOptions,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const results = await withStacks(
+    loaded,
+    outside,
+    async ({ stack }) => (await readWatchedStatus(stack)) ?? describeUnseen(stack),
+  );
+  return showDocument(command, { stacks: results }, { outside, render: renderStatus });
 }

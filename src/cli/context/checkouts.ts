@@ -1,7 +1,9 @@
 import { openSourceCache } from "../../agent/render/source-cache.ts";
+import type { CheckOutOptions } from "../../agent/source/checkout.ts";
 import { type CheckOut, checkOut } from "../../agent/source/checkout.ts";
-import { configuredVariables } from "../../agent/source/variable-sources.ts";
+import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { kindKey } from "../../core/object/object-id.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -23,28 +25,57 @@ export async function checkOutAll(
           { stack: stack.name },
         );
       }
-      const source = local?.get(stack) ?? outside.openSource(config, stack);
-      try {
-        return await checkOut(await source.findTip(), {
-          source,
-          cache: openSourceCache(),
-          renderers: outside.openRenderers(config, stack),
-          helm: stack.helm,
-          variables: { ok: true, value: variables },
-          capabilities: async () => undefined,
-          now: outside.now,
-          path: stack.source.path,
-          reportsPath: stack.reports.path,
-          defaultNamespace: stack.namespace,
-          associations: stack.associations,
-          versionPaths: compileHealth(stack.health).versionPaths,
-          templates: compileTemplates(stack.secrets),
-          ownObjects: new Set(),
-          findScopes: async () => Promise.resolve(() => undefined),
-        });
-      } finally {
-        await source.close();
-      }
+      return checkOutTip(stack, config, outside, {
+        source: local?.get(stack) ?? outside.openSource(config, stack),
+        variables: { ok: true, value: variables },
+        capabilities: async () => undefined,
+        findScopes: async () => () => undefined,
+      });
     }),
   );
+}
+
+/** Renders a stack with the variables and APIs of the cluster. @throws {AgentError} */
+export async function checkOutForCluster(
+  stack: StackConfig,
+  config: AgentConfig,
+  outside: Outside,
+): Promise<CheckOut> {
+  const inspector = await outside.inspect(config);
+  const resources = await inspector.listResources();
+  const scopes = new Map(
+    resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
+  );
+  return checkOutTip(stack, config, outside, {
+    variables: await new VariableSources(stack, inspector.cluster).read(),
+    source: outside.openSource(config, stack),
+    capabilities: async () => inspector.cluster.readCapabilities(false),
+    findScopes: async () => (kind) => scopes.get(kindKey(kind)),
+  });
+}
+
+async function checkOutTip(
+  stack: StackConfig,
+  config: AgentConfig,
+  outside: Outside,
+  inputs: Pick<CheckOutOptions, "source" | "variables" | "capabilities" | "findScopes">,
+): Promise<CheckOut> {
+  try {
+    return await checkOut(await inputs.source.findTip(), {
+      ...inputs,
+      cache: openSourceCache(),
+      renderers: outside.openRenderers(config, stack),
+      helm: stack.helm,
+      now: outside.now,
+      path: stack.source.path,
+      reportsPath: stack.reports.path,
+      defaultNamespace: stack.namespace,
+      associations: stack.associations,
+      versionPaths: compileHealth(stack.health).versionPaths,
+      templates: compileTemplates(stack.secrets),
+      ownObjects: new Set(),
+    });
+  } finally {
+    await inputs.source.close();
+  }
 }

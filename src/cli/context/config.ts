@@ -1,8 +1,9 @@
+import { resolve } from "node:path";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { parseConfig, refuseConfigFile } from "../../core/config/parsing/parser.ts";
 import { explainMissing } from "../../core/messages/errors.ts";
-import type { CommandOptions } from "../arguments/command.ts";
+import type { CommandOptions, PreviewOf } from "../arguments/command.ts";
 import type { Outside } from "./outside.ts";
 
 export interface LoadedConfig {
@@ -11,6 +12,7 @@ export interface LoadedConfig {
   readonly stacks: readonly StackConfig[];
   /** There is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
+  readonly preview?: PreviewOf;
 }
 
 /** A folder of manifests as one stack; in a check-out of manifests there is no config file. */
@@ -30,18 +32,70 @@ export async function loadConfig(
   }
   const parsed = parseConfig(read.value ?? WITHOUT_FILE, options.config);
   if (!parsed.ok) return parsed;
-  const { config, lints } = parsed.value;
+  const { lints } = parsed.value;
+  if (
+    read.value !== undefined &&
+    parsed.value.config.cluster.connect === "embedded" &&
+    (options.context ?? options.kubeconfig) !== undefined
+  ) {
+    const what = "uses the embedded cluster, so --context and --kubeconfig do not apply";
+    return {
+      ok: false,
+      problems: [{ where: options.config, what, expected: "connect: kubeconfig" }],
+    };
+  }
+  const config = withConnection(parsed.value.config, options);
   for (const lint of lints) outside.log.warn(`${lint.where}: ${lint.what}`);
   if (read.value === undefined) tellDefaults(options.config, config, outside);
-  const stacks = config.stacks.filter(
-    ({ name }) => options.stack === undefined || name === options.stack,
-  );
-  if (stacks.length === 0) {
-    const names = config.stacks.map(({ name }) => name).join(", ");
-    const what = `unknown stack ${options.stack ?? ""}`;
-    return { ok: false, problems: [{ where: "--stack", what, expected: `one of: ${names}` }] };
+  const stacks = selectStacks(config.stacks, options);
+  return stacks.ok
+    ? { ok: true, value: { config, stacks: stacks.value, isDefault: read.value === undefined } }
+    : stacks;
+}
+
+/** Applies `--context` and `--kubeconfig`. They also let a workstation use a configuration that is written for the pod. */
+export function withConnection(
+  config: AgentConfig,
+  { context, kubeconfig }: CommandOptions,
+): AgentConfig {
+  if ((context ?? kubeconfig) === undefined) return config;
+  const { cluster } = config;
+  return {
+    ...config,
+    cluster: {
+      ...cluster,
+      connect: "kubeconfig",
+      context: context ?? cluster.context,
+      kubeconfig: kubeconfig === undefined ? cluster.kubeconfig : resolve(kubeconfig),
+    },
+  };
+}
+
+function selectStacks(
+  all: readonly StackConfig[],
+  options: CommandOptions,
+): Parsed<readonly StackConfig[]> {
+  const named = all.filter(({ name }) => name === (options.stack ?? name));
+  if (named.length === 0) {
+    const expected = `one of: ${all.map(({ name }) => name).join(", ")}`;
+    return {
+      ok: false,
+      problems: [{ where: "--stack", what: `unknown stack ${options.stack ?? ""}`, expected }],
+    };
   }
-  return { ok: true, value: { config, stacks, isDefault: read.value === undefined } };
+  const stacks = named.filter(({ namespace }) => namespace === (options.namespace ?? namespace));
+  if (stacks.length > 0) return { ok: true, value: stacks };
+  const expected = `one of: ${[...new Set(named.map(({ namespace }) => namespace))].join(", ")}`;
+  return {
+    ok: false,
+    problems: [
+      {
+        where: "--namespace",
+        what: `no stack has the namespace ${options.namespace ?? ""}`,
+        expected,
+      },
+    ],
+  };
 }
 
 function tellDefaults(file: string, { stacks }: AgentConfig, { log }: Pick<Outside, "log">): void {

@@ -1,12 +1,19 @@
 import type { LiveView } from "../../agent/reconcile/live-view.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { Parsed } from "../../core/base/problem.ts";
-import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { Parsed, Problem } from "../../core/base/problem.ts";
+import type {
+  AgentConfig,
+  PullRequestConfig,
+  StackConfig,
+} from "../../core/config/agent-config.ts";
 import type { DemoStage } from "../../ports/demo-stage.ts";
+import type { ForgePort } from "../../ports/forge-port.ts";
+import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { PreviewOf } from "../arguments/command.ts";
@@ -51,7 +58,19 @@ export interface Outside {
     preview: PreviewOf,
   ) => Promise<OpenedStack>;
   /** The repository alone. @throws {SourceError} */
-  readonly openSource: (config: AgentConfig, stack: StackConfig) => SourcePort;
+  readonly openSource: (config: AgentConfig, stack: StackConfig, preview?: PreviewOf) => SourcePort;
+  /** The cluster alone. */
+  readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
+  readonly openForge: (config: PullRequestConfig) => ForgePort;
+  readonly locateSource: SourceLocator;
+  /** @throws {SourceError} when the stack's credentials may not push. */
+  readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;
+  /** Never replaces a file. */
+  readonly createFile: (path: string, text: string) => Promise<readonly Problem[]>;
+  /** Removed when the process exits. */
+  readonly temporaryFolder: () => Promise<string>;
+  readonly isInPod: boolean;
+  readonly version: string;
   readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
   /** A folder of the working tree in place of a repository, opened anew at each call; or what is wrong with its name. */
   readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;

@@ -29,7 +29,7 @@ export async function findGitdir(folder: string): Promise<string> {
   return gitdir;
 }
 
-async function dotGit(folder: string): Promise<string> {
+export async function dotGit(folder: string): Promise<string> {
   const inside = join(folder, ".git");
   if (await isFolder(inside)) return inside;
   const target = /^gitdir: (.+)/.exec(await readTextFile(inside))?.[1];

@@ -4,6 +4,7 @@ import {
   type JsonObject,
   listAt,
   textAt,
+  textsAt,
 } from "../../../core/object/json.ts";
 import { kindKey } from "../../../core/object/object-id.ts";
 
@@ -13,6 +14,7 @@ export interface DiscoveredKind {
   readonly version: string;
   readonly kind: string;
   readonly plural: string;
+  readonly shortNames: readonly string[];
   readonly isNamespaced: boolean;
   readonly hasStatusSubresource: boolean;
   /** It can be applied and listed: a stack may have members of it. */
@@ -50,6 +52,7 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
         version: textAt(resource, "responseKind", "version") || version,
         kind: textAt(resource, "responseKind", "kind") ?? "",
         plural: textAt(resource, "resource") ?? "",
+        shortNames: textsAt(resource, "shortNames"),
         isNamespaced: textAt(resource, "scope") === "Namespaced",
         hasStatusSubresource: listAt(resource, "subresources").some(
           (subresource) => textAt(subresource, "subresource") === "status",
@@ -86,6 +89,7 @@ export function parseResourceList(
       ...at,
       kind: textAt(resource, "kind") ?? "",
       plural: nameOf(resource),
+      shortNames: textsAt(resource, "shortNames"),
       isNamespaced: resource["namespaced"] === true,
       hasStatusSubresource: names.has(`${nameOf(resource)}/status`),
       mayHoldMembers: mayHoldMembers(resource),

@@ -14,6 +14,8 @@ const MONTHS =
   );
 const DAYS = "sunday monday tuesday wednesday thursday friday saturday".split(" ");
 
+const MONTH_DAYS = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+
 const FIELDS: readonly Field[] = [
   { name: "second", min: 0, max: 59, words: [] },
   { name: "minute", min: 0, max: 59, words: [] },
@@ -34,12 +36,30 @@ export function checkSchedule(text: string): Checked<string> {
   }
   const fields = FIELDS.slice(FIELDS.length - written.length);
   const wrong = fields.find((field, index) => !isField(written[index] ?? "", field));
-  if (wrong === undefined) return { ok: true, value: written.join(" ") };
+  if (wrong === undefined) {
+    const [days = [], months = []] = FIELDS.slice(3, 5).map((field, index) =>
+      valuesOf(written.at(index - 3) ?? "", field),
+    );
+    if (months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0)))
+      return { ok: true, value: written.join(" ") };
+    return { ok: false, what: "never runs", expected: "a day that exists in one of its months" };
+  }
   return {
     ok: false,
     what: `has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`,
     expected: EXPECTED,
   };
+}
+
+/** The values of a valid field. */
+function valuesOf(text: string, field: Field): readonly number[] {
+  return text.split(",").flatMap((item) => {
+    const [range = "", step = "1"] = item.split("/");
+    const [from = 0, to = from] =
+      range === "*" ? [field.min, field.max] : range.split("-").map((end) => numberOf(end, field));
+    const length = Math.floor((to - from) / Number(step)) + 1;
+    return Array.from({ length }, (_, index) => from + index * Number(step));
+  });
 }
 
 function isField(text: string, field: Field): boolean {

@@ -17,7 +17,7 @@ function brief(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo";
+  "run, sync, plan, graph, status, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a right command line", () => {
   test.each([
@@ -89,6 +89,16 @@ describe("a right command line", () => {
       typed: "--config a.yaml --output json --stack shop status",
       command: "status config=a.yaml output=json stack=shop",
     },
+    { typed: "version", command: "version text=0.1.0\n" },
+    {
+      typed: "status shop -ojson",
+      command: "status config=agent.config.yaml output=json stack=shop",
+    },
+    { typed: "plan shop --config a", command: "plan config=a output=text stack=shop" },
+    {
+      typed: "blame deploy/web -n=shop --context a --kubeconfig b",
+      command: `blame ${DEFAULTS} namespace=shop context=a kubeconfig=b id=deploy/web`,
+    },
     { typed: "--version", command: "version text=0.1.0\n" },
     { typed: "sync --version", command: "version text=0.1.0\n" },
   ])("lockstep $typed → $command", ({ typed, command }) => {
@@ -142,9 +152,9 @@ describe("a wrong command line", () => {
         'arguments: cluster takes no arguments; expected the arguments listed by "lockstep cluster --help"',
     },
     {
-      typed: ["sync", "shop"],
+      typed: ["sync", "shop", "web"],
       problem:
-        'arguments: sync takes no arguments; expected the arguments listed by "lockstep sync --help"',
+        'arguments: sync takes one argument; expected the arguments listed by "lockstep sync --help"',
     },
     {
       typed: ["validate", "a", "b"],
@@ -183,15 +193,33 @@ describe("a wrong command line", () => {
   });
 });
 
+test.each([
+  ["sync ./deploy --config a.yaml", "--config: cannot be combined with a URL or folder"],
+  ["sync shop --ref topic", "--ref: cannot be combined with a configured stack"],
+  ["sync shop --stack web", "--stack: cannot be combined with the stack shop"],
+  ["install --stack shop", "--stack: cannot be combined with install"],
+  ["demo --context prod", "--context: cannot be combined with the embedded cluster"],
+  ["sync --context=", "--context: is empty"],
+  ["init", "init has no source"],
+  ["init --from fleet", 'unknown tool "fleet"'],
+  ["init . --from flux", "--from: cannot be combined with a URL"],
+  ["completion csh", 'unknown shell "csh"'],
+])("lockstep %s is rejected instead of guessing", (typed, problem) => {
+  expect(brief(parseArguments(typed.split(" "), "0.1.0"))).toContain(problem);
+});
+
 describe("the help", () => {
   test("lists the commands that work and the options of all", () => {
     expect(brief(parseArguments(["--help"], "0.1.0"))).toBe(`help text=${HELP}`);
     expect(brief(parseArguments(["help"], "0.1.0"))).toBe(`help text=${HELP}`);
   });
 
-  test.each([[["sync", "--help"]], [["help", "sync"]]])("of a command: %j", (typed) => {
-    expect(brief(parseArguments(typed, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
-  });
+  test.each([[["sync", "--help"]], [["sync", "-h"]], [["help", "sync"]]])(
+    "of a command: %j",
+    (typed) => {
+      expect(brief(parseArguments(typed, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
+    },
+  );
 });
 
 const HELP = `Usage: lockstep [options] [command]
@@ -201,17 +229,21 @@ Syncs a Kubernetes cluster with a Git repository, in dependency order.
 Options:
   --version                  print the version
   --config <file>            path to the configuration file (default: "agent.config.yaml")
-  --output <format>          output format: text, json, or mermaid for graph (default: "text")
+  -o, --output <format>      text or json; mermaid for graph; helm-values for install (default:
+                             "text")
   --stack <name>             limit the command to this stack
-  --help                     print this help
+  -n, --namespace <name>     the namespace of an object or source, or of the stacks to select
+  --context <name>           the kubeconfig context to use
+  --kubeconfig <file>        the kubeconfig file to use
+  -h, --help                 print this help
 
 Commands:
-  run                        run the agent until it is stopped
-  sync [options]             sync once and wait until every object is ready or cannot progress
-  plan [options]             show what a sync would do, without writing anything
-  graph                      show the dependency graph by tier, as text, Mermaid or JSON
-  status                     show the state of each stack
-  drift                      explain each difference between the cluster and Git, without writing
+  run [stack]                run the agent until it is stopped
+  sync [options] [target]    sync once and wait until every object is ready or cannot progress
+  plan [options] [target]    show what a sync would do, without writing anything
+  graph [stack]              show the dependency graph by tier, as text, Mermaid or JSON
+  status [stack]             show the state of each stack
+  drift [stack]              explain each difference between the cluster and Git, without writing
                              anything
   blame <id>                 show which field manager owns each field of an object, since when, and
                              whether it is allowed
@@ -226,22 +258,37 @@ Commands:
   cluster                    run only the embedded cluster, for kubectl, until it is stopped
   demo [options]             demonstrate an upgrade, drift and a fight over a field on an embedded
                              cluster
+  init [options] [url]       write a configuration file for a repository, or from Flux or Argo CD
+  check [options] [stack]    test the cluster, Git, the forge token, rendering and permissions
+  install [options]          print the manifests and roles that run the agent in the cluster
+  version                    print the version
+  completion <shell>         print a shell completion script
   help [command]             print help for a command
 `;
 
-const SYNC_HELP = `Usage: lockstep sync [options]
+const SYNC_HELP = `Usage: lockstep sync [options] [target]
 
 sync once and wait until every object is ready or cannot progress
 
+Arguments:
+  target                    a stack, or a Git URL or folder to use without a configuration file
+
 Options:
+  --ref <ref>               the branch, tag or commit of the URL (default: its default branch)
+  --path <folder>           the folder in the repository at the URL
+  --token-env <name>        the environment variable with the token for the URL
   --one-pass                run one reconciliation pass and do not wait
   --timeout <duration>      maximum time to wait (default: "1h")
   --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
-  --help                    print this help
+  -h, --help                print this help
 
 Global Options:
   --version                 print the version
   --config <file>           path to the configuration file (default: "agent.config.yaml")
-  --output <format>         output format: text, json, or mermaid for graph (default: "text")
+  -o, --output <format>     text or json; mermaid for graph; helm-values for install (default:
+                            "text")
   --stack <name>            limit the command to this stack
+  -n, --namespace <name>    the namespace of an object or source, or of the stacks to select
+  --context <name>          the kubeconfig context to use
+  --kubeconfig <file>       the kubeconfig file to use
 `;

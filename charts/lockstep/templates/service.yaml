@@ -1,0 +1,14 @@
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "lockstep.metadata" . | nindent 2 }}
+spec:
+  selector:
+    app.kubernetes.io/name: {{ .Values.name | quote }}
+  ports:
+    - name: probes
+      port: 8081
+    {{- if include "lockstep.hasHooks" . }}
+    - name: hooks
+      port: 8082
+    {{- end }}

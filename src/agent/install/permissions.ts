@@ -1,0 +1,264 @@
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
+import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
+import { parentId } from "../../core/inventory/stack-parent.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import { type JsonObject, textAt, valueAt } from "../../core/object/json.ts";
+import { isBuiltInKind } from "../../core/object/kind-family.ts";
+import {
+  apiVersionOf,
+  kindKey,
+  type ObjectId,
+  objectKey,
+  parseKind,
+} from "../../core/object/object-id.ts";
+import type { ResourceNames } from "../../core/object/resource-names.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
+import { modeOf } from "../../core/plan/model/mode.ts";
+import { isProtectedKind } from "../../core/plan/policy/keep.ts";
+import { AUTOSCALERS } from "../../core/released/autoscalers.ts";
+import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
+import { findSources } from "../../core/restart/sources.ts";
+import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
+
+type Kind = Pick<ObjectId, "group" | "kind">;
+
+/** What decides the permissions of a stack. */
+export interface StackContent {
+  readonly stack: StackConfig;
+  readonly desired: Pick<Desired, "manifests" | "graph">;
+  /** What the state ConfigMap records. */
+  readonly inventory: { readonly kinds: readonly string[]; readonly namespaces: readonly string[] };
+  /** Objects of the stack that are no longer in Git. */
+  readonly leaving: readonly ObjectId[];
+}
+
+/** By `Kind.group`. */
+export type Resources = ReadonlyMap<string, ResourceNames>;
+
+export interface StackPermissions {
+  readonly agent: readonly Permission[];
+  /** What `stacks[].serviceAccount` needs. Empty without one. */
+  readonly tenant: readonly Permission[];
+}
+
+/** Verbs on a kind. Without a namespace in the whole cluster, and without a name on every object. */
+interface Need extends Kind {
+  readonly verbs: readonly string[];
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly isOptional?: boolean;
+}
+
+const READ = ["get", "list", "watch"];
+const WATCH = ["list", "watch"];
+const APPLY = ["create", "patch"];
+
+const SECRET = parseKind("Secret");
+const LEASE = parseKind("Lease.coordination.k8s.io");
+const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
+
+/** The permissions for the requests that the agent sends for one stack. Kinds missing from `resources` need none. */
+export function permissionsOf(
+  content: StackContent,
+  agent: AgentConfig["agent"],
+  resources: Resources,
+): StackPermissions {
+  const { stack, desired } = content;
+  const references = desired.manifests.flatMap((each) => restartNeeds(each, stack));
+  const own = [
+    ...stateNeeds(content, agent.namespace, references.length > 0),
+    ...definitionNeeds(content, resources),
+  ];
+  const objects = [
+    ...desired.manifests.flatMap((each) => [
+      ...objectNeeds(each, stack),
+      ...workloadNeeds(each),
+      ...grantNeeds(each),
+    ]),
+    ...references,
+    ...inventoryNeeds(content),
+    ...dependencyNeeds(content),
+  ];
+  return { agent: expand([...own, ...objects], resources), tenant: [] };
+}
+
+/** Names come from Git, and must not become wildcards. */
+function expand(needs: readonly Need[], resources: Resources): readonly Permission[] {
+  return needs.flatMap(({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
+    const resource = resources.get(kindKey({ group, kind }));
+    if (resource === undefined || `${group}${resource.plural}`.includes("*")) return [];
+    return verbs.map((verb) => ({
+      // A RoleBinding to a ClusterRole is authorized in the binding's namespace.
+      namespace: resource.isNamespaced || verb === "bind" ? namespace : "",
+      group,
+      resource: resource.plural,
+      name,
+      verb,
+      isOptional,
+    }));
+  });
+}
+
+function stateNeeds(
+  { stack, desired }: StackContent,
+  namespace: string,
+  hasRestarts: boolean,
+): readonly Need[] {
+  const state = parentId(stack.name, namespace);
+  const hasInputs =
+    stack.substitute !== undefined ||
+    desired.manifests.some(({ rendering }) => rendering !== undefined);
+  const needs: Need[] = [
+    { ...state, verbs: [...READ, ...APPLY] },
+    { ...LEASE, namespace, verbs: ["get", ...APPLY] },
+  ];
+  if (hasRestarts) needs.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+  if (hasInputs) needs.push({ ...inputsOf(state), verbs: ["get", "patch"] });
+  // RBAC cannot limit a POST by name.
+  if (hasRestarts || hasInputs) needs.push({ ...SECRET, namespace, verbs: ["create"] });
+  for (const earlier of stack.renamedFrom.map((name) => parentId(name, namespace))) {
+    const ids = [earlier, inputsOf(earlier), { ...earlier, ...LEASE }];
+    needs.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
+  }
+  return needs;
+}
+
+function inputsOf(state: ObjectId): ObjectId {
+  return { ...state, ...SECRET, name: `${state.name}-inputs` };
+}
+
+/** A CRD says whether its kind reports `observedGeneration`. The lists tell a removed API from an unavailable one. */
+function definitionNeeds({ desired }: StackContent, resources: Resources): readonly Need[] {
+  const ids = [
+    ...desired.manifests.map(({ id }) => id),
+    ...desired.graph.edges.map(({ target }) => target),
+  ];
+  return ids
+    .filter((id) => !isBuiltInKind(stubOf(id)))
+    .flatMap((id) => [
+      {
+        ...CRD,
+        name: `${resources.get(kindKey(id))?.plural}.${id.group}`,
+        verbs: ["get"],
+        isOptional: true,
+      },
+      { ...CRD, verbs: ["list"], isOptional: true },
+      { ...parseKind("APIService.apiregistration.k8s.io"), verbs: ["list"], isOptional: true },
+    ]);
+}
+
+/** Observed objects need `create` and `patch` too: RBAC treats a dry run as a write. */
+function objectNeeds(manifest: Manifest, stack: StackConfig): readonly Need[] {
+  const { id } = manifest;
+  const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
+  const { mode } = modeOf(manifest, { mode: stack.mode, modes });
+  const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
+  const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
+  return [
+    { ...id, name: "", verbs: READ },
+    { ...id, name: isNamed ? id.name : "", verbs: writes },
+    { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
+  ];
+}
+
+/** Hooks and recreation delete objects even when pruning is off. */
+function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[] {
+  const isProtected = isProtectedKind(kind) && !prune.kinds.includes(kindKey(kind));
+  return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
+}
+
+function workloadNeeds({ id, body }: Manifest): readonly Need[] {
+  const isScaled =
+    (id.group === "apps" && id.kind !== "DaemonSet") ||
+    valueAt(body, "spec", "replicas") !== undefined;
+  return [...podNeeds(id, body), ...watchNeeds(id, isScaled ? Object.values(AUTOSCALERS) : [])];
+}
+
+function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {
+  const pods = podSelectionOf(body);
+  if (pods === undefined) return [];
+  return watchNeeds(
+    id,
+    (pods.hasReplicaSets ? ["Pod", "ReplicaSet.apps"] : ["Pod"]).map(parseKind),
+  );
+}
+
+function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly Need[] {
+  return namespace === ""
+    ? []
+    : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
+}
+
+function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
+  return {
+    apiVersion: apiVersionOf({ group, version: "v1" }),
+    kind,
+    metadata: { namespace, name },
+  };
+}
+
+function restartNeeds({ id, body }: Manifest, { secrets }: StackConfig): readonly Need[] {
+  const template = templateOf(id, { templates: compileTemplates(secrets) });
+  if (template === undefined || secrets.watch === "off" || restartChoice(body) === "off") return [];
+  return findSources(body, template, secrets).map(({ kind }) => ({
+    group: "",
+    kind,
+    namespace: id.namespace,
+    verbs: READ,
+  }));
+}
+
+/**
+ * Optional, because an account that holds the permissions of a role may grant them without these verbs.
+ * @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
+ */
+function grantNeeds({ id, body }: Manifest): readonly Need[] {
+  if (id.group !== RBAC_GROUP) return [];
+  if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"], isOptional: true }];
+  const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
+  return kind && name ? [{ ...id, kind, name, verbs: ["bind"], isOptional: true }] : [];
+}
+
+/** The inventory lists kinds and namespaces separately, so the agent looks for every kind in every namespace. */
+function inventoryNeeds({ stack, desired, inventory, leaving }: StackContent): readonly Need[] {
+  const ids = desired.manifests.map(({ id }) => id);
+  const kinds = new Set([...ids.map(kindKey), ...inventory.kinds]);
+  const namespaces = new Set(
+    [...ids.map(({ namespace }) => namespace), ...inventory.namespaces].filter(Boolean),
+  );
+  return [
+    ...[...kinds].flatMap((kind) =>
+      [...namespaces].map((namespace) => ({ ...parseKind(kind), namespace, verbs: WATCH })),
+    ),
+    ...leaving.flatMap((id) => [
+      { ...id, verbs: ["get", ...deleteVerbs(id, stack)] },
+      { ...id, name: "", verbs: WATCH },
+    ]),
+  ];
+}
+
+function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {
+  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  const targets = desired.graph.edges.filter(
+    ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
+  );
+  const kinds = new Set(desired.manifests.map(({ id }) => kindKey(id)));
+  return [
+    ...targets.flatMap(({ target }) => [
+      { ...target, verbs: READ },
+      ...podNeeds(target, stubOf(target)),
+    ]),
+    ...(stack.substitute?.from ?? []).map(({ kind, name, namespace = stack.namespace }) => ({
+      group: "",
+      kind,
+      namespace,
+      name,
+      verbs: READ,
+    })),
+    // Before a downgrade, the agent looks for dependents in the whole cluster.
+    ...[...kinds]
+      .flatMap((kind) => findDependentKinds(kind, stack.associations))
+      .map((kind) => ({ ...parseKind(kind), verbs: ["list"], isOptional: true })),
+  ];
+}

@@ -1,0 +1,82 @@
+import type { Option, Command as Program } from "commander";
+import { shellText } from "../terminal/shell-quote.ts";
+
+export const SHELLS: readonly string[] = ["bash", "zsh", "fish"];
+
+/** Options that take one of a few words. All other values complete as file names. */
+const VALUES: ReadonlyMap<string | undefined, string> = new Map([
+  ["--output", "text json"],
+  ["--log-format", "text json"],
+  ["--from", "flux argocd"],
+]);
+
+/** A script that completes commands and options. It is static, so pressing Tab does not start Node.js. */
+export function completionScript(shell: string, program: Program): string {
+  if (shell === "fish") return fishScript(program);
+  const prelude =
+    shell === "zsh"
+      ? "(( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }\nautoload -Uz bashcompinit && bashcompinit\n"
+      : "";
+  return prelude + bashScript(program);
+}
+
+function flagsOf(options: readonly Option[]): string[] {
+  return [...new Set(options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()))];
+}
+
+function bashScript(program: Program): string {
+  const { commands } = program;
+  const valued = [program, ...commands]
+    .flatMap(({ options }) => options)
+    .filter(({ required }) => required);
+  const valuedPattern = flagsOf(valued).join("|");
+  const values = valued
+    .filter(({ long }) => VALUES.has(long))
+    .map((each) => `${flagsOf([each]).join("|")}) choices="${VALUES.get(each.long)}" ;;`);
+  const flags = commands.map(
+    (each) => `${each.name()}:-*) choices="$global ${flagsOf(each.options).join(" ")}" ;;`,
+  );
+  return `_lockstep() {
+  local current="\${COMP_WORDS[COMP_CWORD]}" name="" choices="" i
+  local global="${flagsOf(program.options).join(" ")} --help"
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    case "\${COMP_WORDS[i]}" in
+      ${valuedPattern}) [[ "\${COMP_WORDS[i+1]}" == "=" ]] && ((i++)); ((i++)) ;;
+      -*) ;;
+      *) name="\${COMP_WORDS[i]}"; break ;;
+    esac
+  done
+  case "$name:$current" in
+    ${flags.join("\n    ")}
+    :-*) choices="$global" ;;
+    :*|help:*) choices="${commands.map((each) => each.name()).join(" ")} help" ;;
+    completion:*) choices="${SHELLS.join(" ")}" ;;
+  esac
+  case "\${COMP_WORDS[COMP_CWORD-1]}" in
+    ${values.join("\n    ")}
+    ${valuedPattern}) choices="" ;;
+  esac
+  COMPREPLY=($(compgen -W "$choices" -- "$current"))
+}
+complete -o default -F _lockstep lockstep
+`;
+}
+
+function fishScript(program: Program): string {
+  const rules = [
+    ...program.options.map(fishOption),
+    ...program.commands.flatMap((command) => [
+      `-f -n __fish_use_subcommand -a ${command.name()} -d ${shellText(command.description())}`,
+      ...command.options.map(
+        (each) => `-n '__fish_seen_subcommand_from ${command.name()}' ${fishOption(each)}`,
+      ),
+    ]),
+  ];
+  return rules.map((rule) => `complete -c lockstep ${rule}\n`).join("");
+}
+
+function fishOption(option: Option): string {
+  const short = option.short === undefined ? "" : ` -s ${option.short.slice(1)}`;
+  const value = VALUES.has(option.long) ? ` -x -a '${VALUES.get(option.long)}'` : " -r";
+  return `-l ${option.name()}${short}${option.required ? value : ""} -d ${shellText(option.description)}`;
+}

@@ -1,0 +1,46 @@
+import { previewStack } from "../../agent/operations/preview.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { Command, PreviewOf } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
+import { showProblems } from "../output/errors.ts";
+import { renderPlan } from "../status/plan.ts";
+
+export async function showPlan(
+  command: Extract<Command, { name: "plan" }>,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const preview = loaded.preview ?? command;
+  const problems = await findPlanProblems(preview, loaded, outside);
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  const results = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
+    previewStack(stack, { isOfRef: command.ref !== undefined }),
+  );
+  return showDocument(command, { stacks: results }, { outside, render: renderPlan });
+}
+
+/** A folder can stand for one stack only. */
+async function findPlanProblems(
+  { folder }: PreviewOf,
+  { stacks }: LoadedConfig,
+  { findFolder }: Outside,
+): Promise<readonly Problem[]> {
+  if (folder === undefined) return [];
+  if (stacks.length > 1) {
+    const expected = "--stack <name> to select the stack that the folder belongs to";
+    return [
+      {
+        where: "--path",
+        what: `applies to one stack, but ${stacks.length} are configured`,
+        expected,
+      },
+    ];
+  }
+  const found = await findFolder(folder);
+  if (!found.ok) return found.problems;
+  const expected = "the root folder of the repository";
+  return found.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];
+}

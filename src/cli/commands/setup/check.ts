@@ -1,0 +1,237 @@
+import { stringify } from "yaml";
+import { permissionsOf, type StackContent } from "../../../agent/install/permissions.ts";
+import { AgentError } from "../../../core/base/errors.ts";
+import { countText, shortCommit } from "../../../core/base/text.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { installName } from "../../../core/install/manifests.ts";
+import {
+  minimalPermissions,
+  type Permission,
+  rulesByNamespace,
+} from "../../../core/install/rbac.ts";
+import { describeProblem, describeRefusal } from "../../../core/messages/errors.ts";
+import type { JsonObject } from "../../../core/object/json.ts";
+import { isRemoteUrl } from "../../../core/source/address.ts";
+import type { ClusterInspector } from "../../../ports/inspector.ts";
+import type { Command } from "../../arguments/command.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import type { Outside } from "../../context/outside.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { renderJson } from "../../output/json.ts";
+import type { Line } from "../../terminal/line.ts";
+import { paintLines } from "../../terminal/paint.ts";
+import { findResources, localConfig, surveyStack } from "./survey.ts";
+
+type Check = Extract<Command, { name: "check" }>;
+
+/** One entry of `checks` in the JSON output. */
+interface Finding {
+  readonly check: "cluster" | "git" | "push" | "forge" | "manifests" | "permissions";
+  readonly stack?: string;
+  readonly result: "ok" | "warning" | "failed";
+  readonly message: string;
+  /** The code of an API, Git or forge error. */
+  readonly code?: string;
+  /** The rules to add. The namespace is empty for a ClusterRole. */
+  readonly missing?: readonly {
+    readonly namespace: string;
+    readonly rules: readonly JsonObject[];
+  }[];
+}
+
+type Subject = Pick<Finding, "check" | "stack">;
+type Verdict = Omit<Finding, keyof Subject>;
+
+/** Tests what the agent depends on, and writes nothing. A failure skips the checks that build on it. @returns the exit code. */
+export async function checkSetup(
+  command: Check,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const config = await localConfig(loaded.config, outside);
+  const inspector = await outside.inspect(config);
+  const cluster = await attempt({ check: "cluster" }, async () => {
+    const { kubeVersion } = await inspector.cluster.readCapabilities(true);
+    const { server, context } = await inspector.findTarget();
+    return ok(
+      `Kubernetes ${kubeVersion} at ${server}${context === undefined ? "" : ` (context ${context})`}`,
+    );
+  });
+  const checks = [cluster];
+  const contents: StackContent[] = [];
+  for (const stack of loaded.stacks) {
+    const remote = await checkRepository(stack, config, outside);
+    checks.push(...remote);
+    if (cluster.result !== "ok" || remote[0]?.result !== "ok") continue;
+    const manifests = await attempt({ check: "manifests", stack: stack.name }, async () => {
+      const survey = await surveyStack(stack, config, outside);
+      if (survey.ok) contents.push(survey.value);
+      const problems = survey.ok
+        ? [...survey.value.desired.graph.refused.values()].flat()
+        : survey.problems;
+      if (survey.ok && problems.length === 0)
+        return ok(`rendered ${countText(survey.value.desired.manifests.length, "object")}`);
+      return { result: "failed", message: problems.map(describeProblem).join("\n") };
+    });
+    checks.push(manifests);
+  }
+  // The embedded cluster allows everything.
+  if (contents.length > 0 && config.cluster.connect !== "embedded") {
+    checks.push(...(await checkPermissions(command, contents, config, outside)));
+  }
+  outside.stdout(
+    command.output === "json"
+      ? renderJson({ checks })
+      : paintLines(checks.flatMap(linesOf), outside.palette),
+  );
+  return Math.max(...checks.map(exitCodeOf));
+}
+
+async function checkRepository(
+  stack: StackConfig,
+  config: AgentConfig,
+  outside: Outside,
+): Promise<readonly Finding[]> {
+  const { name, source, reports } = stack;
+  const git = await attempt({ check: "git", stack: name }, async () => {
+    const repository = outside.openSource(config, stack);
+    const tip = await repository.findTip().finally(async () => repository.close());
+    return ok(`${source.url} is at ${shortCommit(tip)}`);
+  });
+  const findings = [git];
+  if (git.result === "ok" && isRemoteUrl(source.url)) {
+    const push = await attempt({ check: "push", stack: name }, async () => {
+      await outside.checkPush(config, stack);
+      return ok("the credentials may push drift reports");
+    });
+    findings.push(
+      push.result === "ok"
+        ? push
+        : {
+            ...push,
+            result: "warning",
+            message: `drift reports cannot be pushed: ${push.message}`,
+          },
+    );
+  }
+  const { pullRequest } = reports;
+  if (pullRequest === undefined) return findings;
+  const forge = await attempt({ check: "forge", stack: name }, async () => {
+    const api = outside.openForge(pullRequest);
+    await api
+      .findPullRequest({ head: pullRequest.branch, base: source.branch })
+      .finally(async () => api.close());
+    return ok(`the token can read the pull requests of ${pullRequest.repository}`);
+  });
+  return [...findings, forge];
+}
+
+async function checkPermissions(
+  command: Check,
+  contents: readonly StackContent[],
+  config: AgentConfig,
+  outside: Outside,
+): Promise<readonly Finding[]> {
+  const inspector = await outside.inspect(config);
+  const resources = await findResources(contents, inspector, outside);
+  const needs = contents.map((each) => ({
+    stack: each.stack,
+    ...permissionsOf(each, config.agent, resources),
+  }));
+  const findings = [
+    await attempt({ check: "permissions" }, async () => {
+      const user = command.isSelf
+        ? undefined
+        : (command.user ?? (await findInstalledAccount(config, inspector)));
+      return review(
+        needs.flatMap(({ agent }) => agent),
+        user,
+        inspector,
+      );
+    }),
+  ];
+  return findings;
+}
+
+async function findInstalledAccount(
+  config: AgentConfig,
+  { cluster }: ClusterInspector,
+): Promise<string | undefined> {
+  if (config.cluster.connect === "in-cluster") return undefined;
+  const id = {
+    group: "",
+    kind: "ServiceAccount",
+    namespace: config.agent.namespace,
+    name: installName(config),
+  };
+  return (await cluster.read({ id, apiVersion: "v1" })).kind === "present" ? userOf(id) : undefined;
+}
+
+function userOf(account: { readonly namespace: string; readonly name: string }): string {
+  return `system:serviceaccount:${account.namespace}:${account.name}`;
+}
+
+async function review(
+  permissions: readonly Permission[],
+  user: string | undefined,
+  inspector: ClusterInspector,
+): Promise<Verdict> {
+  const needed = minimalPermissions(permissions);
+  const answers = await Promise.all(needed.map(async (each) => inspector.isAllowed(each, user)));
+  const denied = needed.filter((_, index) => answers[index] !== true);
+  const who = user ?? "the current user";
+  if (denied.length === 0) return ok(`${who} has all ${needed.length} permissions`);
+  const isOptional = denied.every((each) => each.isOptional === true);
+  return {
+    result: isOptional ? "warning" : "failed",
+    message: `${who} lacks ${countText(denied.length, isOptional ? "recommended permission" : "permission")}`,
+    missing: [...rulesByNamespace(denied)].map(([namespace, rules]) => ({ namespace, rules })),
+  };
+}
+
+function ok(message: string): Verdict {
+  return { result: "ok", message };
+}
+
+async function attempt(subject: Subject, test: () => Promise<Verdict>): Promise<Finding> {
+  try {
+    return { ...subject, ...(await test()) };
+  } catch (error) {
+    if (!(error instanceof AgentError)) throw error;
+    const { code, message } = error;
+    return {
+      ...subject,
+      result: "failed",
+      code,
+      message: describeRefusal({ id: "", code, message }),
+    };
+  }
+}
+
+function exitCodeOf({ check, result, code }: Finding): number {
+  if (result !== "failed") return EXIT_CODES.inSync;
+  if (code !== undefined) return EXIT_CODES.refused;
+  return check === "manifests" ? EXIT_CODES.problem : EXIT_CODES.open;
+}
+
+const TONES = { ok: "good", warning: "wait", failed: "bad" } as const;
+
+function linesOf({ check, stack, result, message, missing = [] }: Finding): readonly Line[] {
+  const [first, ...more] = message.split("\n");
+  const rules = missing.flatMap((each) => [
+    each.namespace === ""
+      ? "add to a ClusterRole:"
+      : `add to a Role in namespace ${each.namespace}:`,
+    ...each.rules.map(
+      (rule) =>
+        `- ${stringify(rule, { collectionStyle: "flow", flowCollectionPadding: false, lineWidth: 0 }).trim()}`,
+    ),
+  ]);
+  return [
+    [
+      { text: result.padEnd(8), tone: TONES[result] },
+      `${check}${stack === undefined ? "" : ` (${stack})`}: ${first}`,
+    ],
+    ...[...more, ...rules].map((line) => [`        ${line}`]),
+  ];
+}

@@ -1,0 +1,142 @@
+import { dirname, relative, resolve } from "node:path";
+import type { Parsed, Problem } from "../../../core/base/problem.ts";
+import { countText } from "../../../core/base/text.ts";
+import { ARGO_CD_IMPORTER } from "../../../core/init/argocd.ts";
+import { renderDraft } from "../../../core/init/draft.ts";
+import { FLUX_IMPORTER } from "../../../core/init/flux.ts";
+import { type Imported, type Importer, importStacks } from "../../../core/init/import.ts";
+import { parseFile } from "../../../core/manifest/parsing/file.ts";
+import { type JsonObject, objectAt } from "../../../core/object/json.ts";
+import { apiVersionOf, parseKind } from "../../../core/object/object-id.ts";
+import { isRemoteUrl } from "../../../core/source/address.ts";
+import type { TypedSource } from "../../../ports/source-locator.ts";
+import { type Command, DEFAULT_CONFIG } from "../../arguments/command.ts";
+import type { Outside } from "../../context/outside.ts";
+import { configOf, describeTypedStack } from "../../context/typed-source.ts";
+import { showProblems } from "../../output/errors.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { renderJson } from "../../output/json.ts";
+import { paintLines } from "../../terminal/paint.ts";
+import { shellText } from "../../terminal/shell-quote.ts";
+
+type Init = Extract<Command, { name: "init" }>;
+type Draft = Imported & { readonly context: string | undefined };
+
+/** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
+export async function initConfig(command: Init, outside: Outside): Promise<number> {
+  const { source, config: file, isDryRun } = command;
+  const draft = await (source === undefined
+    ? draftImport(command, outside)
+    : draftSource({ ...command, source }, outside));
+  if (!draft.ok) return showProblems(command, draft.problems, outside);
+  const { context, stacks, unmapped } = draft.value;
+  const text = renderDraft(
+    { context, kubeconfig: command.kubeconfig && resolve(command.kubeconfig) },
+    stacks,
+  );
+  const problems = isDryRun ? [] : await outside.createFile(file, text);
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  if (command.output === "json") {
+    outside.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
+    return EXIT_CODES.inSync;
+  }
+  const notes = unmapped.map(({ object, stack, what }) => [
+    `${stack === undefined ? "skipped" : "not mapped:"} ${object}: ${what}`,
+  ]);
+  outside.stderr.write(paintLines(notes, outside.stderr.palette));
+  const flag = file === DEFAULT_CONFIG ? "" : ` --config ${shellText(file)}`;
+  const summary = [
+    [
+      `wrote ${file} with ${countText(stacks.length, "stack")}${source === undefined ? " in observe mode" : ""}`,
+    ],
+    [`next: lockstep check${flag}, then lockstep plan${flag}`],
+  ];
+  outside.stdout(isDryRun ? text : paintLines(summary, outside.palette));
+  return EXIT_CODES.inSync;
+}
+
+async function draftSource(
+  command: Init & { readonly source: TypedSource },
+  outside: Outside,
+): Promise<Parsed<Draft>> {
+  const typed = await describeTypedStack(command, "committed", outside);
+  if (!typed.ok) return typed;
+  const { settings, located, context } = typed.value;
+  const url = isRemoteUrl(located.url)
+    ? located.url
+    : relative(dirname(command.config), located.url) || ".";
+  const stack = { ...settings, source: { ...objectAt(settings, "source"), url }, mode: "enforce" };
+  return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
+}
+
+async function draftImport(command: Init, outside: Outside): Promise<Parsed<Draft>> {
+  const importer = command.from === "flux" ? FLUX_IMPORTER : ARGO_CD_IMPORTER;
+  const { filename } = command;
+  const found = await (filename === undefined
+    ? listObjects(importer, command, outside)
+    : readObjects(filename, outside));
+  if (!found.ok) return found;
+  const imported = importStacks(importer, found.value.objects, command.namespace);
+  if (imported.stacks.length > 0)
+    return { ok: true, value: { ...imported, context: found.value.context ?? command.context } };
+  const expected = `${importer.kinds[0]} objects with a Git source`;
+  const problems: Problem[] = imported.unmapped.map(({ object, what }) => ({
+    where: object,
+    what,
+    expected,
+  }));
+  if (problems.length === 0)
+    problems.push({ where: filename ?? "the cluster", what: "has nothing to import", expected });
+  return { ok: false, problems };
+}
+
+interface Found {
+  readonly objects: readonly JsonObject[];
+  readonly context?: string | undefined;
+}
+
+async function listObjects(
+  { kinds }: Importer,
+  command: Init,
+  outside: Outside,
+): Promise<Parsed<Found>> {
+  const config = await configOf({ name: "stack", source: { url: "." } }, command, outside);
+  if (!config.ok) return config;
+  const inspector = await outside.inspect(config.value);
+  const { cluster } = inspector;
+  const lists = kinds.map(async (kind) => {
+    const served = await cluster.findKind(parseKind(kind));
+    if (served === undefined) return [];
+    // In all namespaces, because a source may be in another one than the object that uses it.
+    return cluster.list({
+      apiVersion: apiVersionOf(served),
+      kind: served.kind,
+      namespace: "",
+      labelSelector: "",
+      name: "",
+    });
+  });
+  const objects = (await Promise.all(lists)).flat();
+  return { ok: true, value: { objects, context: (await inspector.findTarget()).context } };
+}
+
+async function readObjects(path: string, outside: Outside): Promise<Parsed<Found>> {
+  const read = await outside.readConfig(path);
+  if (!read.ok) return read;
+  if (read.value === undefined) {
+    return {
+      ok: false,
+      problems: [
+        {
+          where: path,
+          what: "there is no such file",
+          expected: "Kubernetes objects in YAML or JSON",
+        },
+      ],
+    };
+  }
+  const parsed = parseFile({ path, text: read.value });
+  return parsed.ok
+    ? { ok: true, value: { objects: parsed.value.manifests.map(({ body }) => body) } }
+    : parsed;
+}

@@ -1,0 +1,137 @@
+import { dirname, resolve } from "node:path";
+import { stringify } from "yaml";
+import { permissionsOf } from "../../../agent/install/permissions.ts";
+import {
+  credentialsName,
+  helmValuesOf,
+  type Installation,
+  installManifests,
+  installName,
+} from "../../../core/install/manifests.ts";
+import { findPodProblems, podConfigOf } from "../../../core/install/pod-config.ts";
+import { rulesByNamespace } from "../../../core/install/rbac.ts";
+import { type JsonObject, objectAt } from "../../../core/object/json.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import type { Command } from "../../arguments/command.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import type { Outside } from "../../context/outside.ts";
+import { showProblems } from "../../output/errors.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { renderJson } from "../../output/json.ts";
+import { paintLines } from "../../terminal/paint.ts";
+import { shellText } from "../../terminal/shell-quote.ts";
+import { findResources, localConfig, surveyStack } from "./survey.ts";
+
+type Install = Extract<Command, { name: "install" }>;
+
+/** kubectl and Helm read YAML 1.1. */
+const STYLE = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 } as const;
+
+/** Prints the manifests of the agent. It writes nothing. @returns the exit code. @throws {AgentError} */
+export async function printInstall(
+  command: Install,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const podProblems = findPodProblems(loaded.config);
+  if (podProblems.length > 0) return showProblems(command, podProblems, outside);
+  const text = await outside.readConfig(command.config);
+  if (!text.ok) return showProblems(command, text.problems, outside);
+  const config = await localConfig(loaded.config, outside);
+  const inspector = await outside.inspect(config);
+  const surveys = await Promise.all(
+    config.stacks.map(async (stack) => surveyStack(stack, config, outside)),
+  );
+  const problems = surveys.flatMap((each) => (each.ok ? [] : each.problems));
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  const contents = surveys.flatMap((each) => (each.ok ? [each.value] : []));
+  const resources = await findResources(contents, inspector, outside);
+  const permissions = contents.flatMap(
+    (each) => permissionsOf(each, config.agent, resources).agent,
+  );
+  const install: Installation = {
+    ...podConfigOf(text.value ?? "", config),
+    name: installName(config),
+    namespace: config.agent.namespace,
+    image: command.image ?? `lockstep:${outside.version}`,
+    rules: rulesByNamespace(permissions),
+  };
+  const namespaces = await findMissingNamespaces(install, inspector.cluster);
+  outside.stdout(render(command, install, namespaces));
+  const notes = [
+    ...(command.image === undefined
+      ? [`The image ${install.image} is not published: build it, and name it with --image.`]
+      : []),
+    ...(permissions.some(({ verb }) => verb === "escalate" || verb === "bind")
+      ? [
+          "Git contains roles or bindings, so whoever can commit can grant permissions. Review the bind and escalate rules.",
+        ]
+      : []),
+    ...(command.format === "helm-values"
+      ? namespaces.map(
+          (name) => `Before installing, run: kubectl create namespace ${shellText(name)}`,
+        )
+      : []),
+    ...(await describeCredentials(install, command, inspector.cluster)),
+  ];
+  outside.stderr.write(
+    paintLines(
+      notes.map((note) => [note]),
+      outside.stderr.palette,
+    ),
+  );
+  return EXIT_CODES.inSync;
+}
+
+/** Applying a bare Namespace over an existing one could remove its labels, so only missing ones are printed. */
+async function findMissingNamespaces(
+  { rules }: Installation,
+  cluster: ClusterPort,
+): Promise<readonly string[]> {
+  const missing: string[] = [];
+  for (const name of [...rules.keys()].filter(Boolean)) {
+    const seen = await cluster.read({
+      apiVersion: "v1",
+      id: { group: "", kind: "Namespace", namespace: "", name },
+    });
+    if (seen.kind === "absent") missing.push(name);
+  }
+  return missing;
+}
+
+function render({ format }: Install, install: Installation, namespaces: readonly string[]): string {
+  if (format === "helm-values") return stringify(helmValuesOf(install), STYLE);
+  const items: readonly JsonObject[] = [
+    ...namespaces.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+    ...installManifests(install),
+  ];
+  if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
+  return items.map((each) => stringify(each, STYLE)).join("---\n");
+}
+
+/** The output never holds a credential, so the user creates the Secret. */
+async function describeCredentials(
+  install: Installation,
+  command: Install,
+  cluster: ClusterPort,
+): Promise<readonly string[]> {
+  const { credentials, namespace } = install;
+  if (credentials.length === 0) return [];
+  const name = credentialsName(install);
+  const seen = await cluster.read({
+    apiVersion: "v1",
+    id: { group: "", kind: "Secret", namespace, name },
+  });
+  const keys = seen.kind === "present" ? Object.keys(objectAt(seen.object, "data") ?? {}) : [];
+  if (credentials.every(({ key }) => keys.includes(key))) return [];
+  const sources = credentials.map(({ kind, key, from }) =>
+    kind === "env"
+      ? `--from-literal=${key}="$${key}"`
+      : shellText(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
+  );
+  const replace = seen.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
+  return [
+    "The agent needs its credentials in a Secret:",
+    `  kubectl -n ${namespace} create secret generic ${name} ${sources.join(" ")}${replace}`,
+  ];
+}

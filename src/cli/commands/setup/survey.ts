@@ -1,0 +1,107 @@
+import type { Resources, StackContent } from "../../../agent/install/permissions.ts";
+import { readStatus } from "../../../agent/state/content.ts";
+import type { Parsed } from "../../../core/base/problem.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { parentId, readParent } from "../../../core/inventory/stack-parent.ts";
+import type { Manifest } from "../../../core/manifest/manifest.ts";
+import { textAt, valueAt } from "../../../core/object/json.ts";
+import {
+  kindKey,
+  type ObjectId,
+  objectKey,
+  parseObjectId,
+} from "../../../core/object/object-id.ts";
+import type { ResourceNames } from "../../../core/object/resource-names.ts";
+import type { ClusterInspector } from "../../../ports/inspector.ts";
+import { checkOutForCluster } from "../../context/checkouts.ts";
+import type { Outside } from "../../context/outside.ts";
+
+/** A configuration for the pod names its service account and its work folder, and a workstation has neither. */
+export async function localConfig(config: AgentConfig, outside: Outside): Promise<AgentConfig> {
+  const { connect } = config.cluster;
+  if (connect === "embedded" || (connect === "in-cluster" && outside.isInPod)) return config;
+  return {
+    ...config,
+    cluster: { ...config.cluster, connect: "kubeconfig" },
+    agent: { ...config.agent, workDir: await outside.temporaryFolder() },
+  };
+}
+
+/** Renders a stack as the agent would, and reads its inventory. @throws {AgentError} */
+export async function surveyStack(
+  stack: StackConfig,
+  config: AgentConfig,
+  outside: Outside,
+): Promise<Parsed<StackContent>> {
+  const { cluster } = await outside.inspect(config);
+  const checked = await checkOutForCluster(stack, config, outside);
+  if (!checked.ok) return checked;
+  const refs = [stack.name, ...stack.renamedFrom].map((name) => ({
+    id: parentId(name, config.agent.namespace),
+    apiVersion: "v1",
+  }));
+  const states = [...(await cluster.readMany(refs)).values()].flatMap((each) =>
+    each.kind === "present" ? [readParent(each.object)] : [],
+  );
+  const scopes = states.map(({ scope }) => scope);
+  const { desired } = checked.value;
+  const inGit = new Set<string>(desired.manifests.map(({ id }) => objectKey(id)));
+  const leaving = states
+    .flatMap(({ status }) => readStatus(status) ?? [])
+    .flatMap(({ objects, orphans }) => [...objects, ...orphans])
+    .flatMap(({ id }) => (inGit.has(id) ? [] : (parseObjectId(id) ?? [])));
+  const inventory = {
+    kinds: scopes.flatMap(({ kinds }) => kinds),
+    namespaces: scopes.flatMap(({ namespaces }) => namespaces),
+  };
+  return { ok: true, value: { stack, desired, inventory, leaving } };
+}
+
+/** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */
+export async function findResources(
+  contents: readonly StackContent[],
+  inspector: ClusterInspector,
+  { log }: Pick<Outside, "log">,
+): Promise<Resources> {
+  const manifests = contents.flatMap(({ desired }) => desired.manifests);
+  const known = [...manifests.flatMap(definedBy), ...(await inspector.listResources())];
+  const resources = new Map(known.map((each) => [kindKey(each), each]));
+  const targets = contents.flatMap(({ desired }) =>
+    desired.graph.edges.map(({ target }) => target),
+  );
+  for (const id of [...manifests.map((each) => each.id), ...targets]) {
+    if (resources.has(kindKey(id))) continue;
+    const guess = guessResource(id);
+    log.warn(
+      `the cluster does not serve ${kindKey(id)}; assuming the resource name ${guess.plural}`,
+    );
+    resources.set(kindKey(id), guess);
+  }
+  return resources;
+}
+
+function definedBy({ id, body }: Manifest): readonly ResourceNames[] {
+  if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
+  const [group = "", kind = "", plural = ""] = [
+    ["group"],
+    ["names", "kind"],
+    ["names", "plural"],
+  ].map((path) => textAt(body, "spec", ...path));
+  return [
+    {
+      group,
+      kind,
+      plural,
+      shortNames: [],
+      isNamespaced: valueAt(body, "spec", "scope") !== "Cluster",
+    },
+  ];
+}
+
+function guessResource({ group, kind, namespace }: ObjectId): ResourceNames {
+  const stem = kind
+    .toLowerCase()
+    .replace(/(?:s|x|ch|sh)$/, "$&e")
+    .replace(/(?<=[^aeiou])y$/, "ie");
+  return { group, kind, plural: `${stem}s`, shortNames: [], isNamespaced: namespace !== "" };
+}

@@ -1,0 +1,76 @@
+import { confirmPrune } from "../../agent/operations/controls.ts";
+import { syncStack } from "../../agent/operations/sync.ts";
+import { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import type { Command } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
+import { showProblems } from "../output/errors.ts";
+import { openProgress } from "../progress/display.ts";
+import { renderStatus } from "../status/report.ts";
+
+export async function syncStacks(
+  command: Extract<Command, { name: "sync" }>,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const problems = findConfirmProblems(command, loaded);
+  if (problems.length > 0) return showProblems(command, problems, outside);
+  const progress = openProgress(outside.stderr, outside.now);
+  const restoreLog = outside.redirectLog((line) => {
+    progress.print(line);
+  });
+  const { confirmedPrune } = command;
+  const results = await withStacks(loaded, outside, async ({ stack, lease }) => {
+    const hasConfirmed = confirmedPrune !== undefined;
+    if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
+      return withWrongCommit(stack, confirmedPrune);
+    }
+    return syncStack(stack, {
+      signal: outside.signal,
+      schedule: outside.schedule,
+      lease,
+      isOnePass: command.isOnePass,
+      timeoutMs: command.timeoutMs,
+      hasConfirmed,
+      onStatus: (next) => {
+        progress.show(next);
+      },
+    });
+  }).finally(() => {
+    progress.end();
+    restoreLog();
+  });
+  return showDocument(command, { stacks: results }, { outside, render: renderStatus });
+}
+
+/** A commit can be the tip of many stacks; a person has seen what one of them would delete. */
+function findConfirmProblems(
+  { confirmedPrune, stack }: Extract<Command, { name: "sync" }>,
+  { config }: LoadedConfig,
+): readonly Problem[] {
+  const count = config.stacks.length;
+  if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
+  const expected = "--stack <name> to select the stack whose deletions to confirm";
+  return [
+    {
+      where: "--confirm-prune",
+      what: `applies to one stack, but ${count} are configured`,
+      expected,
+    },
+  ];
+}
+
+/** A confirmation is for what a person has seen: the branch may have moved since. */
+function withWrongCommit(
+  { status: seen, source: { tip }, setup }: Reconciler,
+  commit: string,
+): StackStatus {
+  const where = "--confirm-prune";
+  const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
+  const expected = tip === "" ? "a reachable repository" : tip;
+  return { ...seen, inSync: false, problems: [{ where, what, expected }] };
+}

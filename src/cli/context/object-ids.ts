@@ -1,0 +1,69 @@
+import type { Parsed } from "../../core/base/problem.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
+import { findResource, parseTypedId } from "../../core/object/resource-names.ts";
+import type { Command } from "../arguments/command.ts";
+import type { Outside } from "./outside.ts";
+
+export type ObjectCommand = Extract<
+  Command,
+  { name: "blame" | "consumers" | "disown" | "release" | "adopt" }
+>;
+
+/** The command with full ids in place of the typed ones. @throws {ClusterError} */
+export async function withFullIds(
+  command: ObjectCommand,
+  config: AgentConfig,
+  outside: Pick<Outside, "inspect">,
+): Promise<Parsed<ObjectCommand>> {
+  const typed = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
+  const resolved = await Promise.all(
+    typed.map(async (text) => resolveId(text, command.namespace, config, outside)),
+  );
+  const problems = resolved.flatMap((each) => (each.ok ? [] : each.problems));
+  if (problems.length > 0) return { ok: false, problems };
+  const ids = resolved.flatMap((each) => (each.ok ? [each.value] : []));
+  const [id = ""] = ids;
+  if ("ids" in command) return { ok: true, value: { ...command, ids } };
+  return { ok: true, value: "id" in command ? { ...command, id } : { ...command, target: id } };
+}
+
+/**
+ * Turns `deploy/web` or `Deployment/shop/web` into a full id. Text that is not an id, and an id whose kind the cluster
+ * does not serve, are left for the command to judge: Git may have that kind.
+ *
+ * @throws {ClusterError}
+ */
+async function resolveId(
+  text: string,
+  namespace: string | undefined,
+  config: AgentConfig,
+  outside: Pick<Outside, "inspect">,
+): Promise<Parsed<string>> {
+  const typed = parseTypedId(text);
+  if (typed === undefined) return { ok: true, value: text };
+  if (namespace !== undefined && ![namespace, ""].includes(typed.namespace)) {
+    const what = `is not in the namespace ${namespace}`;
+    return {
+      ok: false,
+      problems: [
+        { where: text, what, expected: "the namespace in the ID or in --namespace, not both" },
+      ],
+    };
+  }
+  const found = findResource(typed, await (await outside.inspect(config)).listResources());
+  if (!found.ok) return found;
+  if (found.value === undefined && parseObjectId(text) === undefined) {
+    const what = "the cluster has no such resource type";
+    return {
+      ok: false,
+      problems: [{ where: text, what, expected: "a name listed by kubectl api-resources" }],
+    };
+  }
+  const { group, kind } = found.value ?? typed;
+  const fallback = found.value?.isNamespaced === false ? "" : (namespace ?? "");
+  return {
+    ok: true,
+    value: objectKey({ ...typed, group, kind, namespace: typed.namespace || fallback }),
+  };
+}

@@ -1,0 +1,117 @@
+import { SourceError } from "../../core/base/errors.ts";
+import type { Parsed } from "../../core/base/problem.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { parseConfig } from "../../core/config/parsing/parser.ts";
+import { stackNameOf, withoutUnset } from "../../core/init/draft.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import type { LocatedSource, TypedSource } from "../../ports/source-locator.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import { paintLines } from "../terminal/paint.ts";
+import { type LoadedConfig, withConnection } from "./config.ts";
+import type { Outside } from "./outside.ts";
+
+/** A configuration without a file, for the cluster that kubectl would use. Clones go to a temporary folder. */
+export async function configOf(
+  stack: JsonObject,
+  options: CommandOptions,
+  outside: Outside,
+): Promise<Parsed<AgentConfig>> {
+  const written = {
+    cluster: { name: "default", connect: "kubeconfig" },
+    agent: { workDir: await outside.temporaryFolder() },
+    stacks: [stack],
+  };
+  const parsed = parseConfig(JSON.stringify(written), "");
+  if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
+  const problems = parsed.problems.map(({ what, expected }) => ({
+    where: "arguments",
+    what: what.replace("stacks[0].", "the stack's "),
+    expected,
+  }));
+  return { ok: false, problems };
+}
+
+/** The stack for a source that was named on the command line. */
+export interface TypedStack {
+  readonly located: LocatedSource;
+  readonly settings: JsonObject;
+  readonly context: string | undefined;
+  readonly loaded: LoadedConfig;
+}
+
+/**
+ * Reads the kubeconfig and the source, so that a mistake in either ends the command before anything is written.
+ *
+ * @throws {AgentError}
+ */
+export async function describeTypedStack(
+  ...asked: Parameters<typeof readTypedStack>
+): Promise<Parsed<TypedStack>> {
+  try {
+    return await readTypedStack(...asked);
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error;
+    throw new SourceError(error.code, withFlagNames(error.message), error);
+  }
+}
+
+/** The advice of Git errors names configuration keys, and here there is no file. */
+function withFlagNames(message: string): string {
+  return message
+    .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")
+    .replace("source.path of the stack", "--path")
+    .replace("source.url", "the URL");
+}
+
+/** The configuration of `plan` and `sync` for a URL or folder. It prints which cluster that is. @throws {AgentError} */
+export async function loadTypedSource(
+  options: CommandOptions & { readonly source: TypedSource },
+  outside: Outside,
+): Promise<Parsed<LoadedConfig>> {
+  const typed = await describeTypedStack(options, "working-tree", outside);
+  if (!typed.ok) return typed;
+  const { loaded } = typed.value;
+  const { server, context = "" } = await (await outside.inspect(loaded.config)).findTarget();
+  const lines = loaded.stacks.map(({ name, namespace }) => [
+    `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
+  ]);
+  outside.stderr.write(paintLines(lines, outside.stderr.palette));
+  return { ok: true, value: loaded };
+}
+
+async function readTypedStack(
+  options: CommandOptions & { readonly source: TypedSource },
+  folders: "working-tree" | "committed",
+  outside: Outside,
+): Promise<Parsed<TypedStack>> {
+  const { location, tokenEnv } = options.source;
+  const typed = {
+    name: options.stack ?? "stack",
+    namespace: options.namespace,
+    source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
+  };
+  const first = await configOf(withoutUnset(typed), options, outside);
+  if (!first.ok) return first;
+  const target = await (await outside.inspect(first.value)).findTarget();
+  const located = await outside.locateSource(options.source, folders);
+  const { url, path, ref } = located;
+  const settings = {
+    name: options.stack ?? stackNameOf(url, path),
+    source: withoutUnset({ url, ...ref, path, tokenEnv }),
+    namespace: options.namespace ?? (target.namespace || "default"),
+  };
+  // Two sources can get the same name, and must not delete each other's objects.
+  const config = await configOf({ ...settings, prune: { enabled: false } }, options, outside);
+  if (!config.ok) return config;
+  const preview = { adHoc: ref === undefined ? "working-tree" : "committed" } as const;
+  const loaded = { config: config.value, stacks: config.value.stacks, preview };
+  for (const stack of loaded.stacks) {
+    const source = outside.openSource(config.value, stack, preview);
+    try {
+      await source.readTree(await source.findTip());
+    } finally {
+      await source.close();
+    }
+  }
+  return { ok: true, value: { located, settings, context: target.context, loaded } };
+}

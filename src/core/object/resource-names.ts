@@ -1,0 +1,52 @@
+import type { Parsed } from "../base/problem.ts";
+import { kindKey, type ObjectId } from "./object-id.ts";
+
+/** The names under which the API server serves a kind. */
+export interface ResourceNames {
+  readonly group: string;
+  readonly kind: string;
+  readonly plural: string;
+  readonly shortNames: readonly string[];
+  readonly isNamespaced: boolean;
+}
+
+const TYPED_ID = /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9.-]+))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
+
+/** Reads `type[.group]/[namespace/]name`. The id's `kind` is the type as it was typed, such as `deploy`. */
+export function parseTypedId(text: string): ObjectId | undefined {
+  const found = TYPED_ID.exec(text.trim());
+  if (found === null) return undefined;
+  const [, kind = "", group = "", namespace = "", name = ""] = found;
+  return { group, kind, namespace, name };
+}
+
+/**
+ * Finds a resource by its kind, plural or short name, in any case. As in kubectl, a full name wins over a short one,
+ * and the core group over others. Any other tie is an error.
+ */
+export function findResource(
+  typed: Pick<ObjectId, "group" | "kind">,
+  served: readonly ResourceNames[],
+): Parsed<ResourceNames | undefined> {
+  const name = typed.kind.toLowerCase();
+  const group = typed.group.replace(/^v\d+(?:(?:alpha|beta)\d+)?\./, "");
+  const candidates = served.filter((each) => group === "" || each.group === group);
+  const named = candidates.filter(
+    ({ kind, plural }) => kind.toLowerCase() === name || plural === name,
+  );
+  const matches =
+    named.length > 0 ? named : candidates.filter(({ shortNames }) => shortNames.includes(name));
+  const core = matches.find((each) => each.group === "");
+  if (core !== undefined || matches.length <= 1) return { ok: true, value: core ?? matches[0] };
+  const expected = `one of ${matches.map(kindKey).toSorted().join(", ")}`;
+  return { ok: false, problems: [{ where: typed.kind, what: "matches several kinds", expected }] };
+}
+
+/** Text as a DNS label of at most `length` characters. Empty if it has no letter or digit. */
+export function dnsLabelOf(text: string, length: number): string {
+  return text
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .slice(0, length)
+    .replaceAll(/^-|-$/g, "");
+}

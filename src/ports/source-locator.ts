@@ -1,0 +1,27 @@
+/** A source as the command line names it. */
+export interface TypedSource {
+  /** A URL, or a local folder or file. */
+  readonly location: string;
+  /** A branch, tag or commit. If unset, the repository's default branch. */
+  readonly ref: string | undefined;
+  readonly path: string | undefined;
+  readonly tokenEnv: string | undefined;
+}
+
+export interface LocatedSource {
+  /** A URL, or the absolute path of a repository or folder. */
+  readonly url: string;
+  readonly path: string;
+  /** One of `branch`, `tag` and `commit`. Absent for the files of a working tree. */
+  readonly ref?: Readonly<Record<string, string>>;
+}
+
+/**
+ * With `working-tree`, a local folder without a ref stands for its present files, and need not be in Git.
+ *
+ * @throws {SourceError} when the repository or the ref cannot be found.
+ */
+export type SourceLocator = (
+  typed: TypedSource,
+  folders: "working-tree" | "committed",
+) => Promise<LocatedSource>;
