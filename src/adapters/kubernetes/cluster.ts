@@ -19,7 +19,7 @@ import type {
 import type { LogPort } from "../../ports/log-port.ts";
 import { Discovery, servesKinds } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
-import { ObservedGeneration } from "./discovery/observed-generation.ts";
+import { KindFactsReader } from "./discovery/kind-facts.ts";
 import { EventRecorder } from "./event-recorder.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
@@ -50,7 +50,7 @@ export class KubernetesCluster implements ClusterPort {
   readonly #client: HttpClient;
   readonly #options: KubernetesClusterOptions;
   readonly #discovery: Discovery;
-  readonly #observedGeneration: ObservedGeneration;
+  readonly #kindFacts: KindFactsReader;
   readonly #events: EventRecorder;
   readonly #informers: InformerPool;
   /** The informers of all identities on this connection. */
@@ -64,8 +64,7 @@ export class KubernetesCluster implements ClusterPort {
     this.#options = options;
     this.#client = client;
     this.#discovery = agent === undefined ? new Discovery(client) : agent.#discovery;
-    this.#observedGeneration =
-      agent === undefined ? new ObservedGeneration(client) : agent.#observedGeneration;
+    this.#kindFacts = agent === undefined ? new KindFactsReader(client) : agent.#kindFacts;
     this.#events = new EventRecorder(client, manager);
     this.#informers = new InformerPool({
       client,
@@ -92,10 +91,8 @@ export class KubernetesCluster implements ClusterPort {
   }): Promise<ServedKind | undefined> {
     const found = await this.#discovery.find(kind);
     if (found === undefined) return undefined;
-    const { hasStatusSubresource, mayHoldMembers: _, ...served } = found;
-    const declaresObservedGeneration =
-      hasStatusSubresource && (await this.#observedGeneration.isDeclared(found));
-    return { ...served, facts: { hasStatusSubresource, declaresObservedGeneration } };
+    const { hasStatusSubresource: _status, mayHoldMembers: _, ...served } = found;
+    return { ...served, facts: await this.#kindFacts.read(found) };
   }
 
   async readCapabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
@@ -278,7 +275,7 @@ export class KubernetesCluster implements ClusterPort {
   /** A CRD or APIService came, changed or went: ask again, and look at once for what was missing. */
   #kindsChanged(): void {
     this.#discovery.invalidate();
-    this.#observedGeneration.invalidate();
+    this.#kindFacts.invalidate();
     for (const pool of this.#pools) pool.wake();
   }
 

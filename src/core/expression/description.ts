@@ -1,53 +1,136 @@
-import { isJsonList, type Json } from "../object/json.ts";
+import { isJsonList, type Json, listAt, textAt } from "../object/json.ts";
+import { evaluateExpression } from "./evaluation.ts";
 import type { Expression, Operand } from "./expression.ts";
 import { type FieldPath, fieldAt } from "./field-path.ts";
 
-/** Fields that are told at most, and characters of a text. */
+/** The most fields in a description, characters of a value, and characters of an operator's message. */
 const FIELDS_MAX = 4;
 const TEXT_MAX = 60;
+const MESSAGE_MAX = 500;
 
-/**
- * What an object says at the places that a condition looks at: `status.phase is "Busy", status.replicas is missing`. Texts are
- * told only of the status: elsewhere people keep what is not for every reader.
- */
-export function describeFields(expression: Expression, body: Json): string {
-  const paths = new Map(pathsOf(expression).map((path) => [path.text, path]));
-  const told = [...paths.values()].slice(0, FIELDS_MAX).map((path) => describeField(path, body));
-  return told.join(", ");
+interface Scope {
+  readonly body: Json;
+  /** The path of the list item that `body` is, with a dot; empty for the whole object. */
+  readonly prefix: string;
+  readonly style: "full" | "brief" | "stable";
 }
 
-function pathsOf(expression: Expression): readonly FieldPath[] {
+/**
+ * The fields that an expression reads: `status.phase is "Busy", status.replicas is missing`. Strings are quoted only
+ * from the status, because the rest of an object may hold secrets.
+ */
+export function describeFields(expression: Expression, body: Json): string {
+  return join(describe(expression, { body, prefix: "", style: "full" }));
+}
+
+/** The same without the messages of conditions, which may change on every retry. */
+export function describeProgress(expression: Expression, body: Json): string {
+  return describe(expression, { body, prefix: "", style: "stable" }).join(", ");
+}
+
+/** Only the fields that decide the result, for a reader who does not know the expression: `phase Busy`. */
+export function describeCause(expression: Expression, body: Json): string {
+  return withStatusMessage(join(describe(expression, { body, prefix: "", style: "brief" })), body);
+}
+
+/** `Ready is False: NoEndpoints: nothing answers` */
+export function describeCondition(type: string, condition: Json | undefined): string {
+  const status = textAt(condition, "status") ?? "missing";
+  const parts = [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")];
+  return shorten(parts.filter((part) => part !== undefined && part !== "").join(": "), MESSAGE_MAX);
+}
+
+/** Adds the operator's own explanation, if it gives one. */
+export function withStatusMessage(text: string, body: Json): string {
+  const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_MAX);
+  return text.includes(message) ? text : `${text}: ${message}`;
+}
+
+function join(parts: readonly string[]): string {
+  return [...new Set(parts)].slice(0, FIELDS_MAX).join(", ");
+}
+
+function describe(expression: Expression, scope: Scope): readonly string[] {
   switch (expression.kind) {
     case "comparison":
-      return [expression.sides.left, expression.sides.right].flatMap(pathOfOperand);
+      return [expression.sides.left, expression.sides.right].flatMap((side) =>
+        describeOperand(side, scope),
+      );
     case "exists":
-      return [expression.path];
+    case "complete":
+      return [describeField(expression.path, scope)];
+    case "condition":
+      if (scope.style === "stable")
+        return [`${expression.type} ${evaluateExpression(expression, scope.body)}`];
+      return [
+        describeCondition(scope.prefix + expression.type, fieldAt(scope.body, expression.path)),
+      ];
     case "value":
-      return pathOfOperand(expression.operand);
+      return describeOperand(expression.operand, scope);
     case "not":
-      return pathsOf(expression.inner);
+      return describe(expression.inner, scope);
+    case "any":
+    case "all":
+      return describeItems(expression, scope);
     case "and":
-    case "or":
-      return expression.parts.flatMap(pathsOf);
+    case "or": {
+      const truth = evaluateExpression(expression, scope.body);
+      const isTrue = truth === "true";
+      return expression.parts
+        .filter(
+          (part) =>
+            scope.style !== "brief" || (evaluateExpression(part, scope.body) === "true") === isTrue,
+        )
+        .flatMap((part) => describe(part, scope));
+    }
   }
 }
 
-function pathOfOperand(operand: Operand): readonly FieldPath[] {
-  return operand.kind === "path" ? [operand.path] : [];
+/** Describes the first item that gives the list its result. */
+function describeItems(
+  expression: Extract<Expression, { kind: "any" | "all" }>,
+  scope: Scope,
+): readonly string[] {
+  const { path, inner } = expression;
+  const truth = evaluateExpression(expression, scope.body);
+  const items = listAt(fieldAt(scope.body, path));
+  const index = items.findIndex((item) => evaluateExpression(inner, item) === truth);
+  const body = items[index];
+  if (body === undefined) return [describeField(path, scope)];
+  return describe(inner, { ...scope, body, prefix: `${scope.prefix}${path.text}[${index}].` });
 }
 
-function describeField(path: FieldPath, body: Json): string {
-  const [first] = path.steps;
-  const isOfStatus = first?.kind === "key" && first.key === "status";
-  return `${path.text} is ${describeValue(fieldAt(body, path), isOfStatus)}`;
+function describeOperand(operand: Operand, scope: Scope): readonly string[] {
+  return operand.kind === "path" ? [describeField(operand.path, scope)] : [];
+}
+
+function describeField(path: FieldPath, { body, prefix, style }: Scope): string {
+  const name = prefix + path.text;
+  const isOfStatus = /^status(?![\w-])/.test(name);
+  const value = fieldAt(body, path);
+  if (style === "brief" && isOfStatus) {
+    const holder = path.steps.at(-2);
+    if (holder?.kind === "item" && holder.key === "type") {
+      return describeCondition(
+        prefix + holder.value,
+        fieldAt(body, { ...path, steps: path.steps.slice(0, -1) }),
+      );
+    }
+    if (typeof value === "string" && value !== "") {
+      return `${name.slice("status.".length)} ${shorten(value, MESSAGE_MAX)}`;
+    }
+  }
+  return `${name} is ${describeValue(value, isOfStatus)}`;
 }
 
 function describeValue(value: Json | undefined, isOfStatus: boolean): string {
   if (value === undefined) return "missing";
   if (typeof value === "number" || typeof value === "boolean") return String(value);
-  if (typeof value === "string") {
-    if (!isOfStatus) return "a string";
-    return JSON.stringify(value.length > TEXT_MAX ? `${value.slice(0, TEXT_MAX)}…` : value);
-  }
+  if (typeof value === "string")
+    return isOfStatus ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
   return isJsonList(value) ? `a list of length ${value.length}` : "an object";
+}
+
+function shorten(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
 }

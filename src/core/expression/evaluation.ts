@@ -1,4 +1,4 @@
-import type { Json } from "../object/json.ts";
+import { isJsonList, type Json, textAt } from "../object/json.ts";
 import type { Comparator, Expression, Operand } from "./expression.ts";
 import { fieldAt } from "./field-path.ts";
 
@@ -21,11 +21,44 @@ export function evaluateExpression(expression: Expression, body: Json): Truth {
       return truthOf(valueOf(expression.operand, body));
     case "not":
       return negate(evaluateExpression(expression.inner, body));
+    case "complete":
+      return completeness(textAt(fieldAt(body, expression.path)));
+    case "condition":
+      return CONDITION_TRUTHS.get(textAt(fieldAt(body, expression.path), "status")) ?? "unknown";
+    case "any":
+    case "all":
+      return evaluateItems(expression, body);
     case "and":
-      return joinParts(expression.parts, body, "false");
     case "or":
-      return joinParts(expression.parts, body, "true");
+      return join(
+        expression.parts.map((part) => evaluateExpression(part, body)),
+        expression.kind === "or" ? "true" : "false",
+      );
   }
+}
+
+const CONDITION_TRUTHS: ReadonlyMap<string | undefined, Truth> = new Map([
+  ["True", "true"],
+  ["False", "false"],
+]);
+
+/** `3/3` is complete; `2/3` and `0/0` are not. */
+function completeness(text = ""): Truth {
+  const [, done, total] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
+  return done === undefined ? "unknown" : truthOf(done === total && Number(total) > 0);
+}
+
+/** `all` of no items is unknown, so that a status which is not written yet opens no gate. */
+function evaluateItems(
+  { kind, path, inner }: Extract<Expression, { kind: "any" | "all" }>,
+  body: Json,
+): Truth {
+  const items = fieldAt(body, path) ?? [];
+  if (!isJsonList(items) || (kind === "all" && items.length === 0)) return "unknown";
+  return join(
+    items.map((item) => evaluateExpression(inner, item)),
+    kind === "any" ? "true" : "false",
+  );
 }
 
 function valueOf(operand: Operand, body: Json): Json | undefined {
@@ -43,8 +76,7 @@ function negate(truth: Truth): Truth {
 }
 
 /** A part that settles it does so whatever the others say; else one that is unknown leaves all unknown. */
-function joinParts(parts: readonly Expression[], body: Json, settling: "true" | "false"): Truth {
-  const truths = parts.map((part) => evaluateExpression(part, body));
+function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
   if (truths.includes(settling)) return settling;
   return truths.includes("unknown") ? "unknown" : negate(settling);
 }

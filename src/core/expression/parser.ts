@@ -1,5 +1,5 @@
 import type { Comparator, Expression, Operand } from "./expression.ts";
-import type { FieldPath, FieldStep } from "./field-path.ts";
+import { type FieldPath, type FieldStep, memberPath } from "./field-path.ts";
 import {
   type Cursor,
   fail,
@@ -26,7 +26,8 @@ const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: fa
 
 /**
  * Reads a condition on an object: `status.phase == "Ready" && status.replicas >= spec.replicas`. Paths, texts, numbers, true and
- * false; `==`, `!=`, `<`, `<=`, `>`, `>=`; `exists(path)`; `!`, `&&`, `||` and round brackets. `!` negates a whole comparison.
+ * false; `==`, `!=`, `<`, `<=`, `>`, `>=`; `in [a, b]`; the functions of `readArguments`;
+ * `!`, `&&`, `||` and round brackets. `!` negates a whole comparison.
  * Nothing of it is ever run as code.
  */
 export function parseExpression(text: string): ParsedText<Expression> {
@@ -83,7 +84,7 @@ function readOne(cursor: Cursor, depth: number): Expression {
     const inner = readEither(cursor, depth + 1);
     return takeSign(cursor, ")") ? inner : fail(cursor, "is missing a closing parenthesis", NEVER);
   }
-  return isCall(cursor) ? readExists(cursor) : readComparison(cursor);
+  return isCall(cursor) ? readCall(cursor, depth) : readComparison(cursor);
 }
 
 function isCall({ tokens, at }: Cursor): boolean {
@@ -91,20 +92,63 @@ function isCall({ tokens, at }: Cursor): boolean {
   return name?.kind === "name" && isSign(bracket, "(");
 }
 
-function readExists(cursor: Cursor): Expression {
-  if (peek(cursor)?.text !== "exists") {
-    return fail(cursor, "calls a function other than exists", NEVER);
+const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
+
+function readCall(cursor: Cursor, depth: number): Expression {
+  const name = FUNCTIONS.find((each) => each === peek(cursor)?.text);
+  if (name === undefined)
+    return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, NEVER);
+  take(cursor);
+  take(cursor);
+  const call = readArguments(cursor, name, depth);
+  return takeSign(cursor, ")") ? call : fail(cursor, "is missing a closing parenthesis", NEVER);
+}
+
+function readArguments(
+  cursor: Cursor,
+  kind: (typeof FUNCTIONS)[number],
+  depth: number,
+): Expression {
+  if (kind === "condition") return readConditionType(cursor);
+  const path = readPath(cursor);
+  if (kind === "exists" || kind === "complete") return { kind, path };
+  if (!takeSign(cursor, ",")) return fail(cursor, "is missing a comma", NEVER);
+  const { isInItem } = cursor;
+  cursor.isInItem = true;
+  const inner = readEither(cursor, depth + 1);
+  cursor.isInItem = isInItem;
+  return { kind, path, inner };
+}
+
+function readConditionType(cursor: Cursor): Expression {
+  const token = peek(cursor);
+  if (token?.kind !== "name" && token?.kind !== "text") {
+    return fail(cursor, "is missing a condition type", NEVER);
   }
   take(cursor);
+  const type = token.text;
+  const list = memberPath(cursor.isInItem ? ["conditions"] : ["status", "conditions"]);
+  const steps: FieldStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
+  return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
+}
+
+/** `a in [b, c]` is `a == b || a == c`. */
+function readAlternatives(cursor: Cursor, left: Operand): Expression {
   take(cursor);
-  const path = readPath(cursor);
-  return takeSign(cursor, ")")
-    ? { kind: "exists", path }
-    : fail(cursor, "is missing a closing parenthesis", NEVER);
+  if (!takeSign(cursor, "[")) return fail(cursor, "is missing a list", NEVER);
+  const parts: Expression[] = [];
+  do {
+    parts.push({ kind: "comparison", operator: "==", sides: { left, right: readOperand(cursor) } });
+  } while (takeSign(cursor, ","));
+  return takeSign(cursor, "]")
+    ? { kind: "or", parts }
+    : fail(cursor, "is missing a closing square bracket", NEVER);
 }
 
 function readComparison(cursor: Cursor): Expression {
   const left = readOperand(cursor);
+  const next = peek(cursor);
+  if (next?.kind === "name" && next.text === "in") return readAlternatives(cursor, left);
   const operator = takeComparator(cursor);
   if (operator === undefined) return { kind: "value", operand: left };
   const right = readOperand(cursor);

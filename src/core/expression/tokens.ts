@@ -9,7 +9,7 @@ export interface Token {
 }
 
 const TOKEN =
-  /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<sign>&&|\|\||[=!<>]=|[=<>!()[\].]))/uy;
+  /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<sign>&&|\|\||[=!<>]=|[=<>!()[\].,]))/uy;
 
 /**
  * Splits a condition into its pieces. A text in quotes holds neither a backslash nor its own quote.
@@ -50,12 +50,14 @@ export interface Cursor {
   readonly text: string;
   readonly tokens: readonly Token[];
   at: number;
+  /** Inside `any` or `all`, where paths start at a list item. */
+  isInItem: boolean;
   /** The first fault. With it the cursor stands at the end, so that everything that still reads ends at once. */
   fault: string | undefined;
 }
 
 export function openCursor(text: string, tokens: readonly Token[]): Cursor {
-  return { text, tokens, at: 0, fault: undefined };
+  return { text, tokens, at: 0, isInItem: false, fault: undefined };
 }
 
 /** The next piece; `undefined` at the end. */

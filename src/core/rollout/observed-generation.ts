@@ -2,7 +2,9 @@ import { type Json, type JsonObject, listAt, textAt, valueAt } from "../object/j
 import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { generationOf, idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
+import { findCatalogueRule } from "./health-rule.ts";
 import type { RolloutReading } from "./reading.ts";
+import { conditionOf } from "./status.ts";
 
 /**
  * Whether the controller has seen the generation of this same read. Where a kind must say so, an absent
@@ -15,8 +17,11 @@ export function isObserved(reading: RolloutReading): boolean {
   const { object, facts } = reading;
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
+  const setting = reading.rule?.observedGeneration ?? findCatalogueRule(object)?.observedGeneration;
+  if (setting === "ignored") return true;
+  const isRequired = setting === undefined ? mustObserve(reading) : setting === "required";
   const observed = observedIn(valueAt(object, "status"));
-  const isCurrent = observed === undefined ? !mustObserve(reading) : observed >= generation;
+  const isCurrent = observed === undefined ? !isRequired : observed >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
 }
 
@@ -36,12 +41,19 @@ function mustObserve({ object, facts }: RolloutReading): boolean {
   return facts.declaresObservedGeneration;
 }
 
+/** The Gateway API's lists. Nested conditions elsewhere may be copied from other objects, with their generations. */
+const NESTED_LISTS = ["parents", "ancestors", "listeners"];
+
 /** The scheduler never renews its condition of a Pod that was resized, so those of Pods are not asked. */
 function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
-  return listAt(body, "status", "conditions").every(
-    (each) => (observedIn(each) ?? generation) >= generation,
+  // Beside a current Ready, an older condition records a past step, such as Initialized.
+  const isSummedUp = (observedIn(conditionOf(body, "Ready")) ?? -1) >= generation;
+  const own = isSummedUp ? [] : listAt(body, "status", "conditions");
+  const nested = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap((each) =>
+    listAt(each, "conditions"),
   );
+  return [...own, ...nested].every((each) => (observedIn(each) ?? generation) >= generation);
 }
 
 /** Some kinds, such as Argo's Rollout, write the number as text. */

@@ -7,6 +7,10 @@ export interface KindFacts {
   readonly hasStatusSubresource: boolean;
   /** Its schema declares `status.observedGeneration`: then an absent one means "not observed". */
   readonly declaresObservedGeneration: boolean;
+  /** The fields of `status` in its CRD, and whether it keeps others too. Absent if there is no CRD that we may read. */
+  readonly statusSchema?:
+    | { readonly fields: readonly string[]; readonly isOpen: boolean }
+    | undefined;
 }
 
 /** All that one read says about how far one object is rolled out. */

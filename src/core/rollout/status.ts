@@ -1,4 +1,14 @@
-import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
+import { describeCondition } from "../expression/description.ts";
+import {
+  isJsonList,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../object/json.ts";
+import { type Verdict, waiting } from "./verdict.ts";
 
 /** The condition of that type in `status.conditions`, or `undefined`. */
 export function conditionOf(body: JsonObject, type: string): Json | undefined {
@@ -12,14 +22,18 @@ export function conditionStatus(body: JsonObject, type: string): string | undefi
 
 /** A condition in words: `Ready is False: NoEndpoints: nothing answers`. */
 export function conditionText(body: JsonObject, type: string): string {
-  const condition = conditionOf(body, type);
-  const status = textAt(condition, "status") ?? "missing";
-  return [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")]
-    .filter((part) => part !== undefined && part !== "")
-    .join(": ");
+  return describeCondition(type, conditionOf(body, type));
 }
 
 /** A number of `status`, or `undefined` when it is not there. */
 export function statusCount(body: JsonObject, name: string): number | undefined {
   return numberAt(body, "status", name);
+}
+
+export const NO_STATUS: Verdict = waiting("NotReady", "it has no status yet");
+
+export function hasStatus(body: JsonObject): boolean {
+  return Object.values(objectAt(body, "status") ?? {}).some(
+    (value) => !isJsonList(value) || value.length > 0,
+  );
 }

@@ -95,7 +95,6 @@ describeReal("health rules of the config", () => {
     const id = idIn(stack.namespace, object({}));
     await stack.commit(manifestFiles(object({}), app));
     await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
-    await writeStatus(database, { phase: "Ready" });
     await passes(stack, 3);
     const held = "Database/db NotReady wants ready has it has no status yet";
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([held]);

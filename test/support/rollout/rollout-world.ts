@@ -245,6 +245,7 @@ function elasticStatus(object: WorldObject, spec: Wish): JsonObject {
   const isUpdated = object.pods.every((pod) => isSameWish(pod, spec));
   const lowest = Math.min(...object.pods.map((pod) => pod.version));
   return {
+    health: "green",
     phase: isReady(object, spec) && isUpdated ? "Ready" : "ApplyingChanges",
     ...(object.pods.length === 0 ? {} : { version: `9.${lowest}.0` }),
   };

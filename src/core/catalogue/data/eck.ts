@@ -75,7 +75,11 @@ export const ECK: Integration = {
       progressing: `status.phase == "ApplyingChanges"`,
       failed: `status.phase in ["Invalid", "Error"]`,
     },
-    { kind: "*.k8s.elastic.co", ready: `status.health == "green"` },
+    {
+      kind: "*.k8s.elastic.co",
+      ready: `status.health == "green"`,
+      progressing: `status.phase != "Ready"`,
+    },
   ],
   associations: [
     ...[KIBANA, APM_SERVER, ENTERPRISE_SEARCH, BEAT, MAPS].map((kind) => ({ kind, ...ES_REF })),

@@ -23,6 +23,11 @@ export const MARIADB: Integration = {
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK },
     { kind: "Restore.k8s.mariadb.com", ...TASK },
     { kind: "SqlJob.k8s.mariadb.com", ...TASK },
+    // The reason is Failed while they wait for their MariaDB, too.
+    { kind: "Database.k8s.mariadb.com", ready: "condition(Ready)" },
+    { kind: "User.k8s.mariadb.com", ready: "condition(Ready)" },
+    { kind: "Grant.k8s.mariadb.com", ready: "condition(Ready)" },
+    { kind: "Connection.k8s.mariadb.com", ready: "condition(Ready)" },
   ],
   associations: [
     ...[

@@ -5,6 +5,7 @@ const PACKAGE = { ready: "condition(Installed) && condition(Healthy)" } as const
 const PROVIDER_CONFIG = { ready: "true" } as const;
 
 const MANAGED = {
+  progressing: "condition(Synced) && !exists(status.conditions[type=Ready])",
   failed: `condition(Ready) && status.conditions[type=Synced].reason == "ReconcileError"`,
   observedGeneration: "optional",
 } as const;

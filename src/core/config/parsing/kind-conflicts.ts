@@ -92,13 +92,19 @@ function findEntryFaults(
   kind: string,
   { path, name }: EntryPlace,
 ): readonly EntryFault[] {
-  const isSaid = ["ready", "failed", "version"].some((key) => valueAt(entry, key) !== undefined);
+  const isSaid = ["ready", "progressing", "failed", "observedGeneration", "version"].some(
+    (key) => valueAt(entry, key) !== undefined,
+  );
   if (!isSaid) {
     return [
       { path, what: `${name} defines no health check`, expected: "ready, failed or version" },
     ];
   }
   const hasVersion = valueAt(entry, "version") !== undefined;
+  if (hasVersion && kind.includes("*")) {
+    const what = `${name}.version cannot be used with a kind pattern`;
+    return [{ path: [...path, "version"], what, expected: "one entry for each kind" }];
+  }
   const isIdle = hasVersion && workloadFamilyOfKind(kind) !== undefined;
   if (!isIdle) return [];
   return [

@@ -100,11 +100,10 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     apply: written.apply,
     gates: { progressDeadlineMs: gates.progressDeadline, unknownVersion: gates.unknownVersion },
     associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
-    health: written.health.map(({ kind, ready, failed, version }) => ({
-      kind,
-      ready,
-      failed,
-      version,
+    health: written.health.map((entry) => ({
+      ...entry,
+      failed: entry.failed,
+      version: entry.version,
     })),
     external: { allow: written.external.allow, pollMs: written.external.poll },
     prune: {

@@ -115,9 +115,11 @@ const association = section({
 });
 
 const health = section({
-  kind,
+  kind: text(CHECK_TEXT.kindPattern),
   ready: text(checkExpression).optional(),
+  progressing: text(checkExpression).optional(),
   failed: text(checkExpression).optional(),
+  observedGeneration: z.enum(["required", "optional", "ignored"]).optional(),
   version: section({ declared: text(checkFieldPath), running: text(checkFieldPath) }).optional(),
 });
 

@@ -16,6 +16,7 @@ export const CHECK_TEXT = {
   listen: checkListen,
   loopbackListen: checkLoopbackListen,
   kind: checkKind,
+  kindPattern: checkKindPattern,
   field: checkField,
   gate: checkGate,
   skipLabel: checkSkipLabel,
@@ -119,6 +120,12 @@ function checkKind(text: string): Checked<string> {
     what: "is not a valid kind",
     expected: "Kind or Kind.group, such as Deployment.apps or ConfigMap",
   };
+}
+
+/** A kind, `*.group` or `Kind.*.group`. */
+function checkKindPattern(text: string): Checked<string> {
+  const checked = checkKind(text.replace(/^(?:\w+\.)?\*\./, "Kind."));
+  return checked.ok ? { ok: true, value: text } : checked;
 }
 
 function checkField(text: string): Checked<string> {

@@ -2,10 +2,11 @@ import type { ConditionStatus, Phase } from "../../documents/status-document.ts"
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
-import { hasNeverWrittenStatus } from "../../rollout/health/health.ts";
+import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { assessProgress } from "../../rollout/health/progress.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
+import { hasStatus } from "../../rollout/status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findParty, type World } from "../context/world.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
@@ -16,6 +17,8 @@ import type { Decision } from "./decision.ts";
 
 /** How long a kind that never writes status stays `ApplyingChanges` before it counts as `Ready` with `HealthUnknown`. */
 const HEALTH_GRACE_MS = 60_000;
+const NO_CONTROLLER =
+  "no controller has written its status, so its dependents stay held; check that its controller is running";
 
 export interface PhaseDecision {
   readonly phase: Phase;
@@ -84,7 +87,10 @@ export function phaseOfRollout(
   const known = item.memory.progress;
   const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
   const progress = { fingerprint, sinceMs };
-  if (hasNeverWrittenStatus(reading)) return unknownHealth({ progress, nowMs });
+  if (isHealthUnknown(reading)) {
+    const message = hasStatus(reading.object) ? verdict.message : NO_CONTROLLER;
+    return unknownHealth({ progress, nowMs, message });
+  }
   const deadlineMs = sinceMs + rules.progressDeadlineMs;
   const isStalled = verdict.kind === "failed" || nowMs >= deadlineMs;
   return isStalled
@@ -95,18 +101,17 @@ export function phaseOfRollout(
 function unknownHealth(seen: {
   readonly progress: NonNullable<ObjectMemory["progress"]>;
   readonly nowMs: number;
+  readonly message: string;
 }): PhaseDecision {
   const graceEndsAtMs = seen.progress.sinceMs + HEALTH_GRACE_MS;
   if (seen.nowMs < graceEndsAtMs) {
     const { progress } = seen;
     return { ...still("ApplyingChanges"), progress, lookAgainAtMs: graceEndsAtMs };
   }
-  const message =
-    "no controller has written its status, so its dependents stay held; check that its controller is running";
   return {
     ...still("Ready"),
     progress: seen.progress,
-    conditions: [{ type: "HealthUnknown", message }],
+    conditions: [{ type: "HealthUnknown", message: seen.message }],
   };
 }
 

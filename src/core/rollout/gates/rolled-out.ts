@@ -1,3 +1,6 @@
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey } from "../../object/object-id.ts";
 import { assessHealth } from "../health/health.ts";
 import type { Party } from "../party.ts";
 import type { RolloutReading } from "../reading.ts";
@@ -56,7 +59,7 @@ function assessVersions(reading: RolloutReading, options: VersionOptions): Verdi
   }
   return firstShut([
     wanted === undefined ? OK : assessDistance(others, wanted),
-    assessSilence(versions),
+    versions.seesPods || reportsVersion(reading, options) ? assessSilence(versions) : OK,
   ]);
 }
 
@@ -76,6 +79,12 @@ function assessDistance(others: readonly string[], wanted: Version): Verdict {
   return others[0] === undefined
     ? OK
     : waiting("VersionUnknown", `${others[0]} is not a valid version`);
+}
+
+/** Many kinds have a `spec.version` and no field for the running one. If the CRD cannot be read, we expect one. */
+function reportsVersion({ object, facts }: RolloutReading, { paths }: VersionOptions): boolean {
+  if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
+  return !isBuiltInKind(object) && (facts.statusSchema?.fields.includes("version") ?? true);
 }
 
 function assessSilence({ unknown }: VersionReading): Verdict {

@@ -1,12 +1,14 @@
-import { listAt, objectAt, valueAt } from "../../object/json.ts";
-import { isBuiltInKind, isElasticKind } from "../../object/kind-family.ts";
+import { isJsonList, isJsonObject, type JsonObject, valueAt } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
+import { findCatalogueRule } from "../health-rule.ts";
 import { isObserved, notObservedText } from "../observed-generation.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionStatus, conditionText } from "../status.ts";
+import { conditionStatus, conditionText, hasStatus } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import { assessByConventions, readSigns } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
-import { assessByRule } from "./rule.ts";
+import { assessByCatalogueRule, assessByUserRule } from "./rule.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
@@ -39,20 +41,36 @@ function assessGeneric(reading: RolloutReading): Verdict {
       ? waiting("RollingOut", conditionText(object, "Reconciling"))
       : OK,
     conditionStatus(object, "Stalled") === "True" ? failed(conditionText(object, "Stalled")) : OK,
-    hasNeverWrittenStatus(reading) ? waiting("NotReady", "it has no status yet") : OK,
   ]);
 }
 
-/**
- * The user's rule stands in place of what is guessed from the conditions of a kind that the agent does not know, and beside the
- * rule of one that it knows.
- */
+/** The user's `ready` replaces what we know about a custom kind. Everything else in a rule adds to it. */
 function assessKind(reading: RolloutReading): Verdict {
   const { object, rule } = reading;
-  if (rule === undefined) return chooseKindRule(object)(reading);
-  const byRule = assessByRule(object, rule);
-  const isAlone = rule.ready !== undefined && !isBuiltInKind(object);
-  return byRule.kind !== "ok" || isAlone ? byRule : chooseKindRule(object)(reading);
+  const byUser = rule === undefined ? OK : assessByUserRule(object, rule);
+  if (byUser.kind !== "ok") return byUser;
+  if (isBuiltInKind(object)) return chooseKindRule(object)(reading);
+  return rule?.ready === undefined ? assessCustomKind(reading) : OK;
+}
+
+function assessCustomKind(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const malformed = findMalformedField(object);
+  if (malformed !== undefined) return waiting("NotReady", `${malformed} has an unexpected type`);
+  const rule = findCatalogueRule(object) ?? {};
+  const verdict = assessByCatalogueRule(object, rule);
+  return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(reading) : verdict;
+}
+
+/** What cannot be read might contradict the rest of the status. */
+function findMalformedField(object: JsonObject): string | undefined {
+  const status = valueAt(object, "status") ?? {};
+  if (!isJsonObject(status)) return "status";
+  const observed = valueAt(status, "observedGeneration") ?? 0;
+  if (typeof observed !== "number" && typeof observed !== "string")
+    return "status.observedGeneration";
+  const conditions = valueAt(status, "conditions") ?? [];
+  return isJsonList(conditions) && conditions.every(isJsonObject) ? undefined : "status.conditions";
 }
 
 /** Names the pod that holds a rollout up; one that cannot get better by waiting fails at once, unless it is paused. */
@@ -67,18 +85,16 @@ function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource has a status that nobody has ever used to say how it is: neither conditions, nor an observed
- * generation, nor a version. Such an object opens no gate; for its own phase it is `HealthUnknown` after a while. Where
- * the user's rule says by what it is ready, that rule decides.
+ * Whether a custom resource should report its health and says nothing about it, good or bad. It opens no gate, and
+ * gets the condition `HealthUnknown` after a while.
  */
-export function hasNeverWrittenStatus({ object, facts, rule }: RolloutReading): boolean {
-  if (rule?.ready !== undefined) return false;
-  if (!facts.hasStatusSubresource || isBuiltInKind(object)) return false;
-  const status = objectAt(object, "status") ?? {};
-  if (isElasticKind(object)) return Object.keys(status).length === 0;
-  return (
-    listAt(status, "conditions").length === 0 &&
-    valueAt(status, "observedGeneration") === undefined &&
-    valueAt(status, "version") === undefined
-  );
+export function isHealthUnknown(reading: RolloutReading): boolean {
+  const { object, rule } = reading;
+  if (rule?.ready !== undefined || isBuiltInKind(object)) return false;
+  if (findMalformedField(object) !== undefined) return false;
+  const verdict = assessHealth(reading);
+  if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
+  if (!hasStatus(object)) return true;
+  const hasRule = findCatalogueRule(object)?.ready !== undefined;
+  return !hasRule && verdict.reason === "NotReady" && readSigns(reading).length === 0;
 }

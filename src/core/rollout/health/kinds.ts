@@ -1,10 +1,9 @@
-import { type JsonObject, textAt } from "../../object/json.ts";
-import { isElasticKind } from "../../object/kind-family.ts";
+import type { JsonObject } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status.ts";
-import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+import { OK, type Verdict, waiting } from "../verdict.ts";
 import { assessApiService, assessCrd, assessInjection } from "./api-extensions.ts";
 import {
   assessAutoscaler,
@@ -52,38 +51,18 @@ const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", assessInjection],
 ]);
 
-/** The health rule of an object's kind, whatever its version. */
+/** The health rule of a built-in kind, whatever its version. */
 export function chooseKindRule(body: JsonObject): KindRule {
-  const rule = RULES.get(kindKey(idOf(body)));
-  if (rule !== undefined) return rule;
-  return isElasticKind(body) ? assessElastic : assessByConditions;
+  return RULES.get(kindKey(idOf(body))) ?? assessByConditions;
 }
 
 function isThere(): Verdict {
   return OK;
 }
 
-/**
- * Any kind without a rule of its own: its condition Ready, else Available, must be True when it is there. That a
- * custom kind has ever said anything is asked before (`hasNeverWrittenStatus`); Kubernetes' own kinds without conditions
- * are ready by being there.
- */
+/** Other built-in kinds: the condition Ready, else Available, must be true if it is there. */
 function assessByConditions({ object }: RolloutReading): Verdict {
   const type = ["Ready", "Available"].find((each) => conditionOf(object, each) !== undefined);
   if (type === undefined || conditionStatus(object, type) === "True") return OK;
   return waiting("NotReady", conditionText(object, type));
-}
-
-/**
- * An Elastic resource is ready when its phase, where it has one, is Ready and its health, where it says one, is green or
- * yellow. Yellow is the normal health of a cluster of one node.
- *
- * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
- */
-function assessElastic({ object }: RolloutReading): Verdict {
-  const phase = textAt(object, "status", "phase") ?? "";
-  if (phase === "Invalid" || phase === "Stalled") return failed(`phase ${phase}`);
-  if (phase !== "" && phase !== "Ready") return waiting("RollingOut", `phase ${phase}`);
-  const health = textAt(object, "status", "health") ?? "";
-  return ["", "green", "yellow"].includes(health) ? OK : waiting("NotReady", `health ${health}`);
 }

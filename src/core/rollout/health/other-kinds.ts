@@ -1,4 +1,4 @@
-import { listAt, textAt } from "../../object/json.ts";
+import { isJsonList, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
@@ -40,7 +40,8 @@ const HOPELESS: ReadonlySet<string | undefined> = new Set([
  *
  * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/#appendix-horizontal-pod-autoscaler-status-conditions
  */
-export function assessAutoscaler({ object }: RolloutReading): Verdict {
+export function assessAutoscaler(reading: RolloutReading): Verdict {
+  const object = withAnnotatedConditions(reading.object);
   const active = conditionOf(object, "ScalingActive");
   if (textAt(active, "status") === "False" && HOPELESS.has(textAt(active, "reason"))) {
     return failed(conditionText(object, "ScalingActive"));
@@ -61,4 +62,21 @@ export function assessDisruptionBudget({ object }: RolloutReading): Verdict {
   return textAt(allowed, "reason") === "SyncFailed"
     ? waiting("NotReady", conditionText(object, "DisruptionAllowed"))
     : OK;
+}
+
+/** `autoscaling/v1` has no `status.conditions`; the API server puts them into an annotation. */
+function withAnnotatedConditions(object: JsonObject): JsonObject {
+  const text = textAt(
+    object,
+    "metadata",
+    "annotations",
+    "autoscaling.alpha.kubernetes.io/conditions",
+  );
+  if (text === undefined || textAt(object, "apiVersion") !== "autoscaling/v1") return object;
+  try {
+    const conditions: unknown = JSON.parse(text);
+    return isJsonList(conditions) ? { ...object, status: { conditions } } : object;
+  } catch {
+    return object;
+  }
 }

@@ -1,23 +1,28 @@
-import { describeFields } from "../../expression/description.ts";
+import { describeProgress } from "../../expression/description.ts";
 import {
   canonicalText,
   type Json,
   type JsonObject,
   listAt,
+  objectAt,
   textAt,
   valueAt,
 } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
+import { findStateFields } from "./conventions/fields.ts";
 
 /** The parts of a status that move when a rollout moves. Retries and times move without it, and are left out. */
 const STATUS_FIELDS = [
   "active",
   "availableNodes",
   "availableReplicas",
+  "canaryWeight",
   "currentNumberScheduled",
+  "currentStepIndex",
   "desiredNumberScheduled",
   "fullyLabeledReplicas",
   "health",
@@ -26,6 +31,7 @@ const STATUS_FIELDS = [
   "observedGeneration",
   "phase",
   "ready",
+  "readyInstances",
   "readyReplicas",
   "replicas",
   "succeeded",
@@ -46,7 +52,10 @@ export function assessProgress(reading: RolloutReading, options: VersionOptions)
   return canonicalText({
     status: STATUS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
     conditions: conditionsOf(object).toSorted(),
-    rule: rule?.ready === undefined ? "" : describeFields(rule.ready, object),
+    rule: rule?.ready === undefined ? "" : describeProgress(rule.ready, object),
+    states: isBuiltInKind(object)
+      ? []
+      : findStateFields(objectAt(object, "status") ?? {}).map(({ text }) => text),
     versions: readVersions(reading, options).running,
     pods: [
       updated.length,

@@ -108,7 +108,10 @@ describe("parseExpression, what is wrong", () => {
     ["status.a[0", "is missing a closing square bracket at the end"],
     ["exists(status.ready", "is missing a closing parenthesis at the end"],
     ["exists(3)", "is missing a field name at character 8"],
-    ["size(status.hosts) > 1", "calls a function other than exists at character 1"],
+    [
+      "size(status.hosts) > 1",
+      "calls a function other than all, any, complete, condition, exists at character 1",
+    ],
     ["1 < 2 < 3", "has an unexpected token at character 7"],
     [`status.phase == "Ready`, "has invalid syntax at character 17"],
     ["status.a == 3x", "has invalid syntax at character 13"],

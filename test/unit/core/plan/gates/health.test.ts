@@ -80,7 +80,7 @@ describe("planPass, kinds of which the config says something", () => {
 
   test("a rule of another kind says nothing of this one", () => {
     const other = { ...rule, kind: "Thing.example.org" };
-    expect(linesWith({ phase: "Busy" }, other)).toContain(
+    expect(linesWith({ phase: "Ready" }, other)).toContain(
       "apply ConfigMap/shop/c create [Pending]",
     );
   });

@@ -1,8 +1,5 @@
 import { describe, expect, test } from "vitest";
-import {
-  assessHealth,
-  hasNeverWrittenStatus,
-} from "../../../../../src/core/rollout/health/health.ts";
+import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import type { KindFacts, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
 import {
   briefVerdict,
@@ -87,7 +84,7 @@ describe("O5: observedGeneration of the same read, by what the kind serves", () 
   });
 });
 
-describe("hasNeverWrittenStatus", () => {
+describe("isHealthUnknown", () => {
   test.each([
     ["Thing.example.com/n/x", "{}", true, true],
     ["Thing.example.com/n/x", "{}", false, false],
@@ -95,6 +92,6 @@ describe("hasNeverWrittenStatus", () => {
     ["Thing.example.com/n/x", "{status: {observedGeneration: 1}}", true, false],
     ["NetworkPolicy.networking.k8s.io/n/x", "{}", true, false],
   ])("%s %s, status subresource %s: %s", (id, ...[members, hasStatusSubresource, expected]) => {
-    expect(hasNeverWrittenStatus(written(id, members, { hasStatusSubresource }))).toBe(expected);
+    expect(isHealthUnknown(written(id, members, { hasStatusSubresource }))).toBe(expected);
   });
 });

@@ -115,10 +115,10 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "True"}]}} | = | ok
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "Unknown", message: wait}]}} | = | NotReady: Ready is Unknown: wait
     Thing.example.com/n/x | {status: {conditions: [{type: Available, status: "False"}]}} | Current | NotReady: Available is False
-    Thing.example.com/n/x | {status: {observedGeneration: 2}} | = | ok
+    Thing.example.com/n/x | {status: {observedGeneration: 2}} | Current | NotReady: its status has no sign of readiness (observedGeneration); if that means ready, add to the stack's health: { kind: Thing.example.com, ready: 'exists(status.observedGeneration)' }
     Thing.example.com/n/x | {status: {version: 1.0.0}} | = | ok
     Thing.example.com/n/x | {} | Current | NotReady: it has no status yet
-    Thing.example.com/n/x | {status: {phase: Busy}} | Current | NotReady: it has no status yet
+    Thing.example.com/n/x | {status: {phase: Busy}} | Current | NotReady: status.phase is "Busy"; if that means ready, add to the stack's health: { kind: Thing.example.com, ready: 'status.phase == "Busy"' }
     Thing.gateway.networking.k8s.io/n/x | {} | Current | NotReady: it has no status yet
     Thing.example.com/n/x | {status: {observedGeneration: 2, conditions: [{type: Reconciling, status: "True", reason: Busy}]}} | = | RollingOut: Reconciling is True: Busy
     Thing.example.com/n/x | {status: {observedGeneration: 2, conditions: [{type: Stalled, status: "True", reason: Broken}]}} | = | failed: Stalled is True: Broken

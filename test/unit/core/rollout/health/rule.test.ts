@@ -2,10 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Expression } from "../../../../../src/core/expression/expression.ts";
 import { parseExpression } from "../../../../../src/core/expression/parser.ts";
 import { objectAt } from "../../../../../src/core/object/json.ts";
-import {
-  assessHealth,
-  hasNeverWrittenStatus,
-} from "../../../../../src/core/rollout/health/health.ts";
+import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
 import {
@@ -87,16 +84,16 @@ describe("a rule for a kind that the agent does not know", () => {
     const rule = { failed: FAILED };
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
     expect(briefVerdict(assessHealth(ruled(thing(ready), rule)))).toBe("ok");
-    expect(briefVerdict(assessHealth(ruled(thing("{status: {phase: Up}}"), rule)))).toBe(
+    expect(briefVerdict(assessHealth(ruled(thing("{}"), rule)))).toBe(
       "NotReady: it has no status yet",
     );
   });
 
   test("its own conditions being unused does not make its health unknown", () => {
-    const object = thing("{status: {phase: Ready}}");
-    expect(hasNeverWrittenStatus(object)).toBe(true);
-    expect(hasNeverWrittenStatus(ruled(object, { ready: READY }))).toBe(false);
-    expect(hasNeverWrittenStatus(ruled(object, { failed: FAILED }))).toBe(true);
+    const object = thing("{status: {url: a}}");
+    expect(isHealthUnknown(object)).toBe(true);
+    expect(isHealthUnknown(ruled(object, { ready: READY }))).toBe(false);
+    expect(isHealthUnknown(ruled(object, { failed: FAILED }))).toBe(true);
   });
 
   test("a value that the rule looks at is progress when it moves", () => {

@@ -1,5 +1,6 @@
-import { listAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { kindKey } from "../../../core/object/object-id.ts";
+import type { KindFacts } from "../../../core/rollout/reading.ts";
 import { translateRefusal } from "../http/api-errors.ts";
 import type { HttpClient } from "../http/client.ts";
 import type { DiscoveredKind } from "./documents.ts";
@@ -23,41 +24,45 @@ const BUILT_IN: ReadonlySet<string> = new Set([
 const BUILT_IN_GROUP =
   /^$|^(?:apps|batch|autoscaling|policy|extensions)$|^(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io$/;
 
-/** Whether a kind's schema declares `status.observedGeneration`; for a CRD it is read once. */
-export class ObservedGeneration {
+/** Reads what a kind's schema says about its status. Each CRD is read once. */
+export class KindFactsReader {
   readonly #client: HttpClient;
-  readonly #declared = new Map<string, Promise<boolean>>();
+  readonly #facts = new Map<string, Promise<KindFacts>>();
 
   constructor(client: HttpClient) {
     this.#client = client;
   }
 
   /** @throws {ClusterError} when the CRD cannot be read now; not allowed to read it counts as not declared. */
-  async isDeclared(kind: DiscoveredKind): Promise<boolean> {
-    if (BUILT_IN.has(kindKey(kind))) return true;
-    if (BUILT_IN_GROUP.test(kind.group)) return false;
+  async read(kind: DiscoveredKind): Promise<KindFacts> {
     const key = `${kind.version} ${kindKey(kind)}`;
-    const known = this.#declared.get(key);
+    const known = this.#facts.get(key);
     if (known !== undefined) return known;
     const asked = this.#askCrd(kind);
-    this.#declared.set(key, asked);
-    asked.catch(() => this.#declared.delete(key));
+    this.#facts.set(key, asked);
+    asked.catch(() => this.#facts.delete(key));
     return asked;
   }
 
   /** A CRD has changed. */
   invalidate(): void {
-    this.#declared.clear();
+    this.#facts.clear();
   }
 
-  async #askCrd(kind: DiscoveredKind): Promise<boolean> {
+  async #askCrd(kind: DiscoveredKind): Promise<KindFacts> {
+    const { hasStatusSubresource } = kind;
+    const withoutCrd = {
+      hasStatusSubresource,
+      declaresObservedGeneration: hasStatusSubresource && BUILT_IN.has(kindKey(kind)),
+    };
+    if (BUILT_IN_GROUP.test(kind.group)) return withoutCrd;
     const name = `${kind.plural}.${kind.group}`;
     const answer = await this.#client.send({
       method: "GET",
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
     // 404: an aggregated API serves it.
-    if (answer.status === 404 || answer.status === 403) return false;
+    if (answer.status === 404 || answer.status === 403) return withoutCrd;
     if (answer.status !== 200) {
       throw translateRefusal(answer, {
         what: `CustomResourceDefinition.apiextensions.k8s.io/${name}`,
@@ -67,7 +72,18 @@ export class ObservedGeneration {
     const version = listAt(answer.body, "spec", "versions").find(
       (each) => textAt(each, "name") === kind.version,
     );
-    const status = ["schema", "openAPIV3Schema", "properties", "status", "properties"];
-    return objectAt(version, ...status, "observedGeneration") !== undefined;
+    const statusSchema = readStatusSchema(valueAt(version, "schema", "openAPIV3Schema"));
+    const declaresObservedGeneration =
+      hasStatusSubresource && statusSchema.fields.includes("observedGeneration");
+    return { hasStatusSubresource, declaresObservedGeneration, statusSchema };
   }
+}
+
+function readStatusSchema(root: Json | undefined): NonNullable<KindFacts["statusSchema"]> {
+  const status = objectAt(root, "properties", "status");
+  const isOpen =
+    valueAt(status ?? root, "x-kubernetes-preserve-unknown-fields") === true ||
+    valueAt(status, "additionalProperties") !== undefined ||
+    (textAt(status, "type") ?? "object") !== "object";
+  return { fields: Object.keys(objectAt(status, "properties") ?? {}), isOpen };
 }

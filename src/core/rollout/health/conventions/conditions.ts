@@ -1,0 +1,68 @@
+import { describeCondition } from "../../../expression/description.ts";
+import { isJsonList, type Json, type JsonObject, listAt, textAt } from "../../../object/json.ts";
+import { type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
+
+/** `Ready` may be about the previous spec, so these must be true beside it. */
+const REQUIRED =
+  /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
+/** False for an idle or finished object too. */
+const OPTIONAL = /(?:Active|Enabled|Running)$/;
+/** Most other error reasons also occur while an object waits for another one. */
+const FINAL_REASON = /^Failed$|Invalid|Terminal|Fatal|DeadlineExceeded/;
+
+/** The signs in `status.conditions`. Unless `Ready` sums them up, also those one level down, as in `status.parents[]`. */
+export function readConditions(status: JsonObject, kind: string): readonly Sign[] {
+  const own = readList(status, kind);
+  if (isSummedUp(status)) return own;
+  const nested = Object.values(status)
+    .flatMap((value) => (isJsonList(value) ? value : [value]))
+    .flatMap((part) => readList(part, kind));
+  return [...own, ...nested];
+}
+
+/** Whether the condition `Ready` is true. */
+export function isSummedUp(holder: Json): boolean {
+  return textAt(latestConditions(holder).get("Ready"), "status") === "True";
+}
+
+/** Some operators append to the list instead of updating it. */
+function latestConditions(holder: Json): ReadonlyMap<string, Json> {
+  return new Map(listAt(holder, "conditions").map((each) => [textAt(each, "type") ?? "", each]));
+}
+
+function readList(holder: Json, kind: string): readonly Sign[] {
+  const isReady = isSummedUp(holder);
+  return [...latestConditions(holder)].flatMap(([type, condition]) => {
+    const meaning =
+      textAt(condition, "status") === "True"
+        ? meaningIfTrue(condition, kind, isReady)
+        : meaningUnlessTrue(condition, kind, isReady);
+    return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, condition) }];
+  });
+}
+
+function meaningIfTrue(condition: Json, kind: string, isReady: boolean): Meaning {
+  const type = textAt(condition, "type") ?? "";
+  const meaning = meaningOf(type, kind);
+  const reason = meaningOf(textAt(condition, "reason") ?? "", kind);
+  // As on a Deployment, Progressing may stay true after the rollout, with a reason that says so.
+  if (type === "Progressing" && reason === "ready") return "unknown";
+  if (meaning === "unknown" && !isReady && reason === "waiting") return "waiting";
+  const isContradicted =
+    meaning === "failed"
+      ? isReady || reason === "waiting"
+      : meaning === "ready" && reason === "failed";
+  return isContradicted ? "waiting" : meaning;
+}
+
+function meaningUnlessTrue(condition: Json, kind: string, isReady: boolean): Meaning {
+  const type = textAt(condition, "type") ?? "";
+  const isFalse = textAt(condition, "status") === "False";
+  const isNeeded =
+    REQUIRED.test(type) ||
+    (isFalse && type.endsWith("Healthy")) ||
+    (!isReady && !OPTIONAL.test(type) && meaningOf(type, kind) === "ready");
+  if (!isNeeded && type !== "Progressing") return "unknown";
+  if (isFalse && FINAL_REASON.test(textAt(condition, "reason") ?? "")) return "failed";
+  return isNeeded ? "waiting" : "unknown";
+}

@@ -1,0 +1,83 @@
+import { pathText, quoted } from "../../../base/text.ts";
+import { withStatusMessage } from "../../../expression/description.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../object/json.ts";
+import { idOf } from "../../../object/live-object.ts";
+import { kindKey } from "../../../object/object-id.ts";
+import type { RolloutReading } from "../../reading.ts";
+import { hasStatus, NO_STATUS } from "../../status.ts";
+import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
+import { isSummedUp, readConditions } from "./conditions.ts";
+import { findStateFields, readCounts, readFlags, readStates } from "./fields.ts";
+import type { Sign } from "./vocabulary.ts";
+
+const QUOTED_FIELDS_MAX = 6;
+
+/** Judges a custom resource that has no rule. It is ready when some sign says so and none says otherwise. */
+export function assessByConventions(reading: RolloutReading): Verdict {
+  const { object } = reading;
+  const signs = readSigns(reading);
+  const failure = signs.find(({ meaning }) => meaning === "failed");
+  if (failure !== undefined) return failed(withStatusMessage(failure.message, object));
+  const delay = signs.find(({ meaning }) => meaning === "waiting");
+  if (delay !== undefined) return waiting("NotReady", withStatusMessage(delay.message, object));
+  const doubt = signs.find(({ meaning }) => meaning === "unknown");
+  if (doubt !== undefined) return inDoubt(doubt.message, object);
+  if (signs.length > 0 || !expectsStatus(reading) || reportsVersion(object)) return OK;
+  return hasStatus(object) ? inDoubt(outline(object), object) : NO_STATUS;
+}
+
+export function readSigns(reading: RolloutReading): readonly Sign[] {
+  const { kind } = idOf(reading.object);
+  const status = objectAt(reading.object, "status") ?? {};
+  return [
+    ...readConditions(status, kind),
+    ...readStates(status, kind).filter(
+      ({ meaning }) => meaning !== "unknown" || !isSummedUp(status),
+    ),
+    ...readFlags(status),
+    ...readCounts(reading),
+  ];
+}
+
+/** Generated CRDs often have a status subresource with no fields, and older ones a phase without the subresource. */
+function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: RolloutReading): boolean {
+  if (statusSchema === undefined) return hasStatusSubresource;
+  const { fields, isOpen } = statusSchema;
+  return hasStatusSubresource
+    ? isOpen || fields.length > 0
+    : fields.includes("phase") || fields.includes("state");
+}
+
+/** For a status that says nothing else, a running version is the positive sign. Version gates compare it. */
+function reportsVersion(object: JsonObject): boolean {
+  const { version, observedGeneration: _, ...rest } = objectAt(object, "status") ?? {};
+  return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
+}
+
+/** Names fields without their values, since some operators keep credentials in the status. */
+function outline(object: JsonObject): string {
+  const conditions = listAt(object, "status", "conditions").map(
+    (each) => `${textAt(each, "type")}=${textAt(each, "status")}`,
+  );
+  const keys = Object.keys(objectAt(object, "status") ?? {}).filter((key) => key !== "conditions");
+  const parts = [...conditions, ...keys].slice(0, QUOTED_FIELDS_MAX);
+  return `its status has no sign of readiness (${parts.join(", ")})`;
+}
+
+function inDoubt(seen: string, object: JsonObject): Verdict {
+  const rule = `{ kind: ${kindKey(idOf(object))}, ready: '${suggestExpression(object).replaceAll("'", "''")}' }`;
+  return waiting("NotReady", `${seen}; if that means ready, add to the stack's health: ${rule}`);
+}
+
+function suggestExpression(object: JsonObject): string {
+  const status = objectAt(object, "status") ?? {};
+  const states = findStateFields(status).filter(({ text }) => quoted(text) === `"${text}"`);
+  const state = states.find(({ isMain }) => isMain) ?? states[0];
+  if (state !== undefined) return `${state.path} == ${quoted(state.text)}`;
+  const condition = listAt(status, "conditions").findLast(
+    (each) => textAt(each, "status") === "True",
+  );
+  const type = textAt(condition, "type");
+  if (type !== undefined) return `condition(${quoted(type)})`;
+  return `exists(${pathText(["status", ...Object.keys(status).slice(0, 1)])})`;
+}

@@ -1,0 +1,53 @@
+import { readFileSync } from "node:fs";
+import type { JsonObject } from "../../../src/core/object/json.ts";
+import { assessHealth } from "../../../src/core/rollout/health/health.ts";
+import { liveObject, readingOf } from "./rollout-builders.ts";
+
+export interface HealthState {
+  readonly kind: string;
+  readonly label: string;
+  readonly title: string;
+  /** At generation 2. */
+  readonly object: JsonObject;
+}
+
+/**
+ * Reads a file of `test/fixtures/health`. A line of kinds is followed by their indented states:
+ * `ready, waiting or failed | conditions as Type=Status:Reason | other status fields | other fields of the object`.
+ */
+export function readStates(name: string): readonly HealthState[] {
+  const text = readFileSync(new URL(`../../fixtures/health/${name}.txt`, import.meta.url), "utf8");
+  const states: HealthState[] = [];
+  let kinds: readonly string[] = [];
+  for (const line of text.split("\n").filter((each) => !/^\s*(#|$)/.test(each))) {
+    if (line.startsWith(" ")) states.push(...kinds.map((kind) => parseState(kind, line)));
+    else kinds = line.split(" ");
+  }
+  return states;
+}
+
+export function parseState(kind: string, line: string): HealthState {
+  const [label = "", written = "", fields = "", rest = ""] = line
+    .split("|")
+    .map((cell) => cell.trim());
+  const conditions = written.split(" ").map((each) => {
+    const [type, status, reason] = each.split(/[=:]/);
+    return { type, status, reason };
+  });
+  const status = joinFields(written && `conditions: ${JSON.stringify(conditions)}`, fields);
+  const object = liveObject(
+    `${kind}/n/x`,
+    `{${joinFields(status && `status: {${status}}`, rest)}}`,
+  );
+  return { kind, label, title: `${kind} ${line.trim()}`, object };
+}
+
+function joinFields(...fields: readonly string[]): string {
+  return fields.filter((each) => each !== "").join(", ");
+}
+
+/** The label that Lockstep gives the state. */
+export function judgeState({ object }: HealthState): string {
+  const { kind } = assessHealth(readingOf(object));
+  return kind === "ok" ? "ready" : kind;
+}

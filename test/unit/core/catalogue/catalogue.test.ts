@@ -1,0 +1,142 @@
+import { describe, expect, test } from "vitest";
+import { stringify } from "yaml";
+import { CATALOGUE } from "../../../../src/core/catalogue/catalogue.ts";
+import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
+import { compileHealth } from "../../../../src/core/rollout/health/compile-health.ts";
+import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
+import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
+import { judgeState, parseState, readStates } from "../../../support/rollout/health-states.ts";
+import { briefVerdict, readingOf } from "../../../support/rollout/rollout-builders.ts";
+
+const STATES = readStates("catalogue");
+const ENTRIES = CATALOGUE.flatMap(({ health = [] }) => health);
+
+function parseStack(keys: object): ReturnType<typeof parseConfig> {
+  const stacks = [{ name: "shop", source: { url: "https://git.example/shop.git" }, ...keys }];
+  const config = { cluster: { name: "demo", connect: "embedded" }, stacks };
+  return parseConfig(stringify(config, { aliasDuplicateObjects: false }), "config.yaml");
+}
+
+test.each(CATALOGUE)(
+  "$name names its sources and is valid stack configuration",
+  ({ name: _, sources, ...keys }) => {
+    expect(sources.length).toBeGreaterThan(0);
+    const parsed = parseStack(keys);
+    expect(parsed.ok ? [] : parsed.problems).toEqual([]);
+  },
+);
+
+test("no kind has two health entries", () => {
+  const kinds = ENTRIES.map(({ kind }) => kind);
+  expect(kinds).toEqual([...new Set(kinds)]);
+});
+
+test.each(STATES.map((state) => [state.title, state] as const))("%s", (_title, state) => {
+  expect(judgeState(state)).toBe(state.label);
+});
+
+test("every result that a rule can give has a state", () => {
+  const index = indexByKind(ENTRIES);
+  const tested = new Set(STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`));
+  const results = ENTRIES.flatMap(({ kind, ready, failed }) => [
+    ...(ready === undefined ? [] : [`${kind} ready`]),
+    ...(ready === undefined || ready === "true" ? [] : [`${kind} waiting`]),
+    ...(failed === undefined ? [] : [`${kind} failed`]),
+  ]);
+  expect(results.filter((each) => !tested.has(each))).toEqual([]);
+});
+
+test.each([
+  [
+    "Rollout.argoproj.io",
+    "| | phase: Degraded, message: aborted",
+    "failed: phase Degraded: aborted",
+  ],
+  [
+    "RabbitmqCluster.rabbitmq.com",
+    "| AllReplicasReady=False:Starting ReconcileSuccess=True",
+    "NotReady: AllReplicasReady is False: Starting",
+  ],
+  [
+    "HTTPRoute.gateway.networking.k8s.io",
+    `| | parents: [{}, {conditions: [{type: Accepted, status: "False", reason: UnsupportedValue, message: why}]}]`,
+    "failed: status.parents[1].Accepted is False: UnsupportedValue: why",
+  ],
+])("the message for a %s quotes the fields that decide", (kind, line, expected) => {
+  expect(briefVerdict(assessHealth(readingOf(parseState(kind, line).object)))).toBe(expected);
+});
+
+describe("a stack's own rule", () => {
+  const kind = "Rollout.argoproj.io";
+  test.each([
+    ["ready replaces the entry", [{ kind, ready: "status.up" }], "phase: Degraded, up: true", "ok"],
+    [
+      "failed adds to it",
+      [{ kind, failed: "status.down" }],
+      "phase: Healthy, down: true",
+      "failed",
+    ],
+    [
+      "failed leaves the rest in place",
+      [{ kind, failed: "status.down" }],
+      "phase: Degraded",
+      "failed",
+    ],
+    [
+      "progressing adds to it",
+      [{ kind, progressing: "status.busy" }],
+      "phase: Healthy, busy: true",
+      "waiting",
+    ],
+    [
+      "the generation can be ignored",
+      [{ kind, observedGeneration: "ignored" }],
+      "phase: Healthy, observedGeneration: 1",
+      "ok",
+    ],
+    [
+      "the generation can be required",
+      [{ kind, observedGeneration: "required" }],
+      "phase: Healthy",
+      "waiting",
+    ],
+    ["a pattern covers a group", [{ kind: "*.argoproj.io", ready: "true" }], "phase: Paused", "ok"],
+    [
+      "a pattern matches whole labels",
+      [{ kind: "*.proj.io", ready: "true" }],
+      "phase: Paused",
+      "waiting",
+    ],
+    [
+      "a kind wins over a pattern",
+      [
+        { kind: "*.argoproj.io", ready: "true" },
+        { kind, ready: "false" },
+      ],
+      "phase: Healthy",
+      "waiting",
+    ],
+  ])("%s", (_title, health, status, expected) => {
+    const parsed = parseStack({ health });
+    if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+    const rule = compileHealth(parsed.value.config.stacks[0].health).health.get(kind);
+    const { object } = parseState(kind, `| | ${status}`);
+    expect(assessHealth(readingOf(object, { rule })).kind).toBe(expected);
+  });
+
+  test.each([
+    [{ kind, ready: "condition()" }, "is missing a condition type"],
+    [{ kind, ready: "all(status.parents)" }, "is missing a comma"],
+    [{ kind, ready: "status.phase in []" }, "is missing a value"],
+    [{ kind, ready: `status.phase in "Ready"` }, "is missing a list"],
+    [{ kind, progressing: `status.phase in ["Ready"` }, "is missing a closing square bracket"],
+    [{ kind, ready: `${"any(a, ".repeat(30)}b${")".repeat(30)}` }, "is nested too deeply"],
+    [{ kind: "*", ready: "true" }, "is not a valid kind"],
+    [{ kind: "*.*.io", ready: "true" }, "is not a valid kind"],
+    [{ kind: "*.a.io", version: { declared: "spec.v", running: "status.v" } }, "kind pattern"],
+  ])("%j is rejected", (entry, what) => {
+    expect(parseStack({ health: [entry] })).toMatchObject({
+      problems: [{ what: expect.stringContaining(what) }],
+    });
+  });
+});

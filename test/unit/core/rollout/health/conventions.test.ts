@@ -1,0 +1,86 @@
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { parseExpression } from "../../../../../src/core/expression/parser.ts";
+import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
+import { findCatalogueRule } from "../../../../../src/core/rollout/health-rule.ts";
+import { judgeState, parseState, readStates } from "../../../../support/rollout/health-states.ts";
+import { briefVerdict, readingOf } from "../../../../support/rollout/rollout-builders.ts";
+
+const KIND = "Thing.example.com";
+
+test.each(readStates("conventions").map((state) => [state.title, state] as const))(
+  "%s",
+  (_title, state) => {
+    expect(judgeState(state)).toBe(state.label);
+  },
+);
+
+test("outside the catalogue, under 5% of unhealthy states open a gate and under 15% of healthy ones hold it", () => {
+  const states = ["other-operators", "more-operators"].flatMap(readStates);
+  expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
+  const healthy = states.filter(({ label }) => label === "ready");
+  const unhealthy = states.filter(({ label }) => label !== "ready");
+  const opened = unhealthy
+    .filter((state) => judgeState(state) === "ready")
+    .map(({ title }) => title);
+  const held = healthy.filter((state) => judgeState(state) !== "ready").map(({ title }) => title);
+  expect(opened.length / unhealthy.length, opened.join("\n")).toBeLessThan(0.05);
+  expect(held.length / healthy.length, held.join("\n")).toBeLessThan(0.15);
+  expect(
+    states.filter((state) => state.label !== "failed" && judgeState(state) === "failed"),
+  ).toEqual([]);
+});
+
+test.each([
+  ["| | phase: Calm", `status.phase is "Calm"`],
+  [`| | phase: "it's fine"`, `status.phase is "it's fine"`],
+  ["| example.com/Warm=True", "example.com/Warm=True"],
+  ["| | token: hunter2", "(token)"],
+])(
+  "in doubt about %s, it quotes the status and prints a rule that opens the gate",
+  (line, quote) => {
+    const { object } = parseState(KIND, line);
+    const message = briefVerdict(assessHealth(readingOf(object)));
+    expect(message).toContain(quote);
+    expect(message).not.toContain("hunter2");
+    const entry = parse(message.slice(message.indexOf("{ kind")));
+    expect(entry.kind).toBe(KIND);
+    const ready = parseExpression(entry.ready);
+    expect(ready.ok && assessHealth(readingOf(object, { rule: { ready: ready.value } })).kind).toBe(
+      "ok",
+    );
+  },
+);
+
+test.each([
+  ["a subresource without fields", true, [], "|", "ok"],
+  ["a subresource with fields", true, ["url"], "|", "NotReady: it has no status yet"],
+  ["a phase without a subresource", false, ["phase"], "|", "NotReady: it has no status yet"],
+  ["no status", false, [], "|", "ok"],
+  [
+    "a count that is left out at zero",
+    true,
+    ["readyReplicas"],
+    "| | replicas: 2, phase: Running",
+    "NotReady: status.readyReplicas is 0 of 2",
+  ],
+])("a CRD with %s", (_title, hasStatusSubresource, ...[fields, line, expected]) => {
+  const facts = {
+    hasStatusSubresource,
+    declaresObservedGeneration: false,
+    statusSchema: { fields, isOpen: false },
+  };
+  expect(briefVerdict(assessHealth(readingOf(parseState(KIND, line).object, { facts })))).toBe(
+    expected,
+  );
+});
+
+test.each([
+  ["| | url: a", true],
+  ["| | phase: Failed", false],
+  ["| | phase: Calm", false],
+  ["| | conditions: 3", false],
+  ["| Reconciling=True", false],
+])("the health of %s is unknown: %s", (line, expected) => {
+  expect(isHealthUnknown(readingOf(parseState(KIND, line).object))).toBe(expected);
+});
