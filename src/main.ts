@@ -7,7 +7,7 @@ import { digests, sha256 } from "./adapters/digest/digests.ts";
 import { createExternal } from "./adapters/external/create-external.ts";
 import { createConfigFile, readConfigFile } from "./adapters/files/config-file.ts";
 import { watchText } from "./adapters/files/file-watch.ts";
-import { openSnapshot } from "./adapters/files/folder-snapshot.ts";
+import { openSnapshot, withoutLostCommits } from "./adapters/files/folder-snapshot.ts";
 import { openFolder } from "./adapters/files/folder-source.ts";
 import { openHookSecret } from "./adapters/files/hook-secret.ts";
 import { typedPath } from "./adapters/files/paths.ts";
@@ -274,7 +274,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
       }),
       external: createExternal({ findServer }),
       clock,
-      log,
+      log: preview.adHoc === "working-tree" ? withoutLostCommits(log) : log,
       metrics,
       ...digests,
     },

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { SourceError } from "../../core/base/errors.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource } from "./folder-source.ts";
 
@@ -28,7 +29,10 @@ export function openSnapshot(root: string, path: string): SourcePort {
     readCommit: async (commit) => (await folderAt(commit)).readCommit(),
     readBytes: async (blob) => folder.readBytes(blob),
     readText: async (blob) => folder.readText(blob),
-    relate: async (commit, other) => (commit === other ? "same" : "unknown"),
+    relate: async (commit, other) => {
+      if (commit === other) return "same";
+      return other === (await findTip()) ? "ancestor" : "unknown";
+    },
     watch: () => folder.watch(),
     close: async () => folder.close(),
   };
@@ -39,4 +43,13 @@ async function hashOf(folder: FolderSource): Promise<string> {
   const readsMore = own.some(({ kind, path }) => kind === "symlink" || BUILD_FILE.test(path));
   const entries = readsMore ? await folder.readRepositoryTree() : own;
   return createHash("sha256").update(JSON.stringify(entries)).digest("hex").slice(0, 40);
+}
+
+/** Every earlier revision of a folder is lost, so that is no cause for a warning. */
+export function withoutLostCommits(log: LogPort): LogPort {
+  return {
+    ...log,
+    warn: (message, fields) =>
+      log[fields?.["code"] === "lost-commit" ? "debug" : "warn"](message, fields),
+  };
 }

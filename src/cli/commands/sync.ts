@@ -29,6 +29,8 @@ export async function syncStacks(
     if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
       return withWrongCommit(stack, confirmedPrune);
     }
+    if (await isNewAndUnreachable(stack))
+      return { ...stack.status, inSync: false, refusals: stack.errors.list() };
     return syncStack(stack, {
       signal: outside.signal,
       schedule: outside.schedule,
@@ -45,6 +47,14 @@ export async function syncStacks(
     restoreLog();
   });
   return showDocument(command, { stacks: results }, { outside, render: renderStatus });
+}
+
+/** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */
+async function isNewAndUnreachable({ setup, source, errors }: Reconciler): Promise<boolean> {
+  const state = await setup.ports.cluster.read({ id: setup.parent, apiVersion: "v1" });
+  if (state.kind !== "absent") return false;
+  await source.fetch();
+  return errors.has("source");
 }
 
 /** A commit can be the tip of many stacks; a person has seen what one of them would delete. */

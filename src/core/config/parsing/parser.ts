@@ -178,6 +178,6 @@ export function refuseConfigFile(path: string, what: string): Problem {
   return {
     where: path,
     what,
-    expected: "a configuration file; set its path with --config",
+    expected: "a configuration file; set its path with --config, or create one with lockstep init",
   };
 }
