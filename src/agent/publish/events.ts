@@ -54,11 +54,7 @@ export async function recordEvents(
     return one.objects.filter((each, at) => each !== other.objects[at] || concerned.has(each.id));
   }
   const before = new Map(findChanged(previous, status).map((each) => [each.id, each]));
-  let naming: Naming | undefined;
-  function name(...subject: Parameters<Naming>): string {
-    naming ??= nameObjects(status);
-    return naming(...subject);
-  }
+  const name = nameObjects(status);
   const news = findChanged(status, previous).flatMap((object) => {
     const { id } = object;
     const found = {

@@ -8,13 +8,18 @@ import type { StackStatus } from "../documents/status-document.ts";
  */
 const STATUS_BYTES_MAX = 600_000;
 
+/** The field names and fixed values of one object. A status that cannot fit is not serialized. */
+const OBJECT_BYTES_MIN = 140;
+
 /**
  * The status as the parent object keeps it. One that is too long leaves out objects that are settled, and then whole lists:
  * what is missing costs nothing but the memory of when it began.
  */
 export function renderStatusText(status: StackStatus): string {
-  const whole = textOf(status);
-  if (isShort(whole)) return whole;
+  if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
+    const whole = textOf(status);
+    if (isShort(whole)) return whole;
+  }
   const { leftOut: _, declined: __, ...listed } = status;
   const unsettled = status.objects.filter(({ phase }) => phase !== "Ready");
   const shorter: readonly StackStatus[] = [

@@ -1,4 +1,5 @@
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
+import { kindKey } from "../object/object-id.ts";
 
 /** An id as people read it. */
 export type Naming = (id: string) => string;
@@ -8,25 +9,32 @@ export type Naming = (id: string) => string;
  * one group.
  */
 export function nameObjects(stack: StackStatus): Naming {
-  const groups = new Map<string, Set<string>>();
-  for (const id of idsOf(stack)) {
-    const { kind, group } = partsOf(id);
-    groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
-  }
+  // Found at the first use, because most passes name nothing.
+  let ambiguous: ReadonlySet<string> | undefined;
   return (id) => {
+    ambiguous ??= findAmbiguousKinds(stack);
     const { kind, rest } = partsOf(id);
-    return (groups.get(kind)?.size ?? 0) > 1 ? id : kind + rest;
+    return ambiguous.has(kind) ? id : kind + rest;
   };
 }
 
-function idsOf(stack: StackStatus): readonly string[] {
-  return [
-    ...stack.objects.flatMap(({ id, blockers }) => [id, ...blockers.map(({ to }) => to)]),
-    ...stack.drift.map(({ id }) => id),
-    ...stack.orphans.map(({ id }) => id),
-    ...stack.refusals.map(({ id }) => id),
-    ...stack.cycles.flat(),
-  ];
+function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
+  const groups = new Map<string, Set<string>>();
+  let lastPrefix = "/";
+  function note(id: string): void {
+    // Objects are sorted, so most have the kind of the one before.
+    if (id.startsWith(lastPrefix)) return;
+    const { kind, group } = partsOf(id);
+    lastPrefix = `${kindKey({ kind, group })}/`;
+    groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
+  }
+  for (const { id, blockers } of stack.objects) {
+    note(id);
+    for (const { to } of blockers) note(to);
+  }
+  for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) note(id);
+  for (const id of stack.cycles.flat()) note(id);
+  return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
 }
 
 function partsOf(id: string): {
