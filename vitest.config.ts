@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import { defineConfig } from "vitest/config";
 import { bundleStory } from "./test/simulation/bundle-story.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
@@ -18,13 +19,25 @@ const IN_MEMORY = { ...COMMON, pool: "threads", maxWorkers: "100%", sequence: { 
 /** Tests that share the CPU with the servers and programs they start. */
 const WITH_PROCESSES = { ...COMMON, maxWorkers: 2, sequence: { groupOrder: 3 } };
 
-const CONTROL_PLANE = ["test/real/global-setup.ts"];
+const CONTROL_PLANE = {
+  setupFiles: [...COMMON.setupFiles, "test/real/worker-setup.ts"],
+  // Concurrent scenarios spend most of their time waiting for pods.
+  maxConcurrency: 10,
+};
 
 /** The CLI tests that need neither a real cluster nor kubectl. */
 const STANDALONE_CLI = "test/cli/{arguments,confirm-prune,demo,embedded-trouble,validate}.test.ts";
 
 /** Its sync of 1,000 field managers comes close to its time limit even on an idle machine. */
 const RUNS_ALONE = "test/acceptance/ownership/transfer-limits.test.ts";
+
+/** These assert how long something takes, so they get fewer neighbours. */
+const TIMED =
+  "test/acceptance/*/{fights-speed,first-cause,ignored,order-external,order-rollout-kinds,recreate-foreign,skip,superseded}.test.ts";
+
+/** These keep the CPU busy and leave thousands of objects behind. */
+const RANDOM =
+  "test/acceptance/*/{adopt-many,attribution,preview,restart-faults,restart-stories,skew-sample,transfer-fuzz}.test.ts";
 
 /** `npm test`: these need only Node and Git. */
 const BASIC = [
@@ -66,7 +79,7 @@ const REAL = [
       ...WITH_PROCESSES,
       name: "alone",
       include: [RUNS_ALONE],
-      globalSetup: CONTROL_PLANE,
+      ...CONTROL_PLANE,
       sequence: { groupOrder: 2 },
     },
   },
@@ -100,7 +113,7 @@ const REAL = [
       name: "cli",
       include: ["test/cli/**/*.test.ts"],
       exclude: [STANDALONE_CLI],
-      globalSetup: CONTROL_PLANE,
+      setupFiles: CONTROL_PLANE.setupFiles,
     },
   },
   {
@@ -108,14 +121,16 @@ const REAL = [
       ...WITH_PROCESSES,
       name: "cluster",
       include: ["test/acceptance/**/*.test.ts"],
-      exclude: [RUNS_ALONE],
-      globalSetup: CONTROL_PLANE,
-      // Concurrent scenarios spend most of their time waiting for pods.
-      maxConcurrency: 10,
-      // Last, because the objects that these tests leave behind keep the control plane busy.
+      exclude: [RUNS_ALONE, TIMED, RANDOM],
+      ...CONTROL_PLANE,
+      // These tests wait for pods and Leases about half of the time. Each worker's servers take 1 GiB.
+      maxWorkers: totalmem() > 8 * 2 ** 30 ? 4 : 2,
+      testTimeout: 120_000,
       sequence: { groupOrder: 4 },
     },
   },
+  { test: { ...WITH_PROCESSES, ...CONTROL_PLANE, name: "timed", include: [TIMED] } },
+  { test: { ...WITH_PROCESSES, ...CONTROL_PLANE, name: "random", include: [RANDOM] } },
 ];
 
 export default defineConfig(({ mode }) => ({

@@ -16,7 +16,7 @@ describeReal("Preview", () => {
     }
   });
 
-  // `PREVIEW_SEED=17 npx vitest run --project cluster test/acceptance/apply/preview.test.ts` plays one state.
+  // `PREVIEW_SEED=17 npx vitest run test/acceptance/apply/preview.test.ts` plays one state.
   test.each(stateRanges().map((range) => [range.seeds, range] as const))(
     "B3: the plan of a random repository and cluster lists exactly the writes of the pass that follows; seeds %s",
     { timeout: 300_000 },

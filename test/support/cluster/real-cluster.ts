@@ -1,8 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { describe, inject } from "vitest";
-import type { ClusterAddress, SpareUser } from "../../real/cluster-address.ts";
+import { describe } from "vitest";
+import type { ClusterAddress } from "../../real/cluster-address.ts";
 import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeClient } from "./kube-client.ts";
@@ -21,9 +20,15 @@ export function describeReal(title: string, body: () => void): void {
   describe(title, body);
 }
 
-/** The control plane that all test files share. */
+let cluster: ClusterAddress | undefined;
+
+/** Called before each test file; only the first call in a worker starts a control plane. */
+export async function provideCluster(start: () => Promise<ClusterAddress>): Promise<void> {
+  cluster ??= await start();
+}
+
+/** The control plane that the test files of this worker share. */
 export function realCluster(): ClusterAddress {
-  const cluster = inject("realCluster");
   if (cluster === undefined) {
     throw new Error("This Vitest project has no control plane. Move the test to test/acceptance.");
   }
@@ -52,7 +57,6 @@ export async function makeNamespace(name: string): Promise<void> {
   await eventually(`${name} has its service account`, async () => admin().find(account));
 }
 
-/** The users that this process knows to be taken. Without it, each test would try all earlier ones again. */
 const taken = new Set<string>();
 
 /** Takes an identity that no other test has or will have: an administrator, or one without any right. */
@@ -60,25 +64,11 @@ export async function takeUser(
   { isAdmin }: { readonly isAdmin: boolean } = { isAdmin: true },
 ): Promise<TestUser> {
   const { folder, spareUsers, url, ca } = realCluster();
-  for (const user of spareUsers.filter((each) => each.isAdmin === isAdmin)) {
-    if (taken.has(user.name)) continue;
-    taken.add(user.name);
-    if (await isFree(folder, user)) {
-      const path = join(folder, `${user.name}.kubeconfig`);
-      const kubeconfig = await writeKubeconfig(path, { url, ca, token: user.token });
-      return { name: user.name, token: user.token, kubeconfig };
-    }
-  }
-  throw new Error("no spare user is left: raise the number in control-plane-plan.ts");
-}
-
-/** Making a folder is atomic over all test processes. */
-async function isFree(folder: string, user: SpareUser): Promise<boolean> {
-  try {
-    await mkdir(join(folder, `${user.name}.taken`));
-    return true;
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "EEXIST") return false;
-    throw error;
-  }
+  const user = spareUsers.find((each) => each.isAdmin === isAdmin && !taken.has(each.name));
+  if (user === undefined)
+    throw new Error("no spare user is left: raise the number in control-plane-plan.ts");
+  const { name, token } = user;
+  taken.add(name);
+  const kubeconfig = await writeKubeconfig(join(folder, `${name}.kubeconfig`), { url, ca, token });
+  return { name, token, kubeconfig };
 }
