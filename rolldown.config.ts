@@ -42,7 +42,8 @@ function licenseOf(folder: string): string {
 export default defineConfig({
   input: { main: "src/bin.ts" },
   platform: "node",
-  external: [/^@kubernetes\/client-node/],
+  // Very large, and loaded only for a kubeconfig with an `auth-provider`.
+  external: ["@kubernetes/client-node"],
   plugins: [sourceUrls, licenses],
   output: {
     dir: "dist",

@@ -82,7 +82,7 @@ test.each(layered.map((file) => relative(SRC, file)))(
 
 test("folders import each other in no cycle, not even for types", () => {
   const imports = new Map<string, Map<string, string>>();
-  for (const file of files.filter((each) => layerOf(each) !== "agent")) {
+  for (const file of files) {
     const targets = imports.get(dirname(file)) ?? new Map<string, string>();
     for (const target of relativeImportsOf(file)) {
       targets.set(dirname(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
@@ -102,6 +102,19 @@ test("folders import each other in no cycle, not even for types", () => {
   }
   for (const folder of imports.keys()) visit(folder, [], []);
   expect(cycles).toEqual([]);
+});
+
+test("help and the version load no library but the argument parser", () => {
+  const loaded = new Set([join(SRC, "bin.ts")]);
+  const libraries = new Set<string>();
+  for (const file of loaded) {
+    for (const [statement, path] of readFileSync(file, "utf8").matchAll(IMPORTED)) {
+      if (path === undefined || statement.startsWith("import type ")) continue;
+      if (path.startsWith(".")) loaded.add(join(dirname(file), path));
+      else if (!path.startsWith("node:")) libraries.add(path);
+    }
+  }
+  expect([...libraries]).toEqual(["commander"]);
 });
 
 test("the core never reads the clock", () => {

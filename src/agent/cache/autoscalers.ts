@@ -80,11 +80,9 @@ export async function listAutoscalers(
   const unlisted = new Map<string, string>();
   for (const { group, kind } of Object.values(AUTOSCALERS)) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- two kinds
       const served = await cluster.findKind({ group, kind });
       if (served === undefined) continue;
       const selection = { kind, namespace, labelSelector: "", name: "" };
-      // oxlint-disable-next-line no-await-in-loop -- as above
       live.push(...(await cluster.list({ ...selection, apiVersion: apiVersionOf(served) })));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;

@@ -31,7 +31,6 @@ export async function disownSource(
   const id = { ...asked, namespace };
   for (let tries = 1; tries < CONFLICTS_MAX; tries += 1) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- each try begins with what is there now
       return await disownOnce(stack, id, how);
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "conflict") throw error;
@@ -54,7 +53,6 @@ async function disownOnce(
   const owners = findWaveOwners(seen.object);
   const ours: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] = [];
   for (const owner of owners) {
-    // oxlint-disable-next-line no-await-in-loop -- a few
     const live = await readOwner(setup, owner, id.namespace);
     if (live !== undefined) ours.push({ key: keyOf(owner, id.namespace), uid: owner.uid, live });
   }

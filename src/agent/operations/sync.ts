@@ -85,17 +85,13 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    // oxlint-disable-next-line no-await-in-loop -- one look at the Lease at a time
     const state = await stack.elector.acquire(options.lease);
     if (state.kind === "held") return undefined;
-    // oxlint-disable-next-line no-await-in-loop -- once
     if (holder === "") await beginToWait(stack, state.holder);
     if (holder === "") firstExpiryMs = state.expiresAtMs;
     holder = state.holder;
-    // oxlint-disable-next-line no-await-in-loop -- one look at the holder's status at a time
     const answer = await askHolder(stack, options, state.expiresAtMs > firstExpiryMs);
     if (answer !== undefined) return answer;
-    // oxlint-disable-next-line no-await-in-loop -- see above
     await pause(clock, HOLDER_POLL_MS);
   }
   throw new ClusterError(

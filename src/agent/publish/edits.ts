@@ -105,7 +105,6 @@ async function planFiles(
       later += newest.length;
       continue;
     }
-    // oxlint-disable-next-line no-await-in-loop -- most of the time the first few fill it, and a hundred files at once are too many
     const text = inFile.has(file) ? await read(file) : undefined;
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.left -= text?.length ?? 0;

@@ -35,7 +35,6 @@ export function describeCheckOut(
 async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {
   const scopes = new Map<string, "namespaced" | "cluster">();
   for (const kind of kinds) {
-    // oxlint-disable-next-line no-await-in-loop -- answered from cached discovery
     const served = await cluster.findKind(kind);
     if (served !== undefined) {
       scopes.set(kindKey(kind), served.isNamespaced ? "namespaced" : "cluster");

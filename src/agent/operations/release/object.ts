@@ -30,7 +30,6 @@ export async function letGo(ref: ObjectRef, options: LetGoOptions): Promise<Rele
   let refused: ClusterError | undefined;
   for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- each try begins with what is there now
       return { id, ...(await letGoOnce(ref, options)) };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;

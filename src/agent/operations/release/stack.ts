@@ -33,9 +33,7 @@ export async function letGoOfStack(
   const found = await findMembers(stack);
   const results: ReleasedObject[] = [...found.unlisted];
   for (const ref of found.refs) {
-    // oxlint-disable-next-line no-await-in-loop -- one after the other, so that it can be broken off
     await beforeEach();
-    // oxlint-disable-next-line no-await-in-loop -- see above
     results.push(await letGo(ref, { ...stack.ports, ...ownersOf(stack), isDryRun }));
   }
   const isWhole = results.every(({ outcome }) => outcome !== "refused");
@@ -71,7 +69,6 @@ async function findMembers(stack: LeavingStack): Promise<Members> {
   const unlisted: ReleasedObject[] = [...unseen];
   for (const kind of await findKinds(stack, parents)) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- a few kinds
       refs.push(...(await listMembers(stack.ports.cluster, stack, kind)));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;

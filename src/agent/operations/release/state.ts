@@ -49,7 +49,6 @@ export async function readParents(stack: LeavingStack): Promise<SeenParents> {
   const unseen: ReleasedObject[] = [];
   for (const id of earlierParents(stack)) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- one or two in the life of a stack
       const live = await readEarlierParent(stack, id);
       if (live !== undefined) parents.push(live);
     } catch (error) {
@@ -115,7 +114,6 @@ export async function forgetStack(stack: LeavingStack): Promise<readonly Release
   const refused: ReleasedObject[] = [];
   for (const { id, remove } of removals(stack)) {
     try {
-      // oxlint-disable-next-line no-await-in-loop -- in this order, and a handful
       await remove();
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
@@ -174,12 +172,10 @@ async function deleteParent(
   read: () => Promise<JsonObject | undefined>,
 ): Promise<void> {
   for (let tries = 1; ; tries += 1) {
-    // oxlint-disable-next-line no-await-in-loop -- each try begins with what is there now
     const live = await read();
     if (live === undefined) return;
     const guard = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
     try {
-      // oxlint-disable-next-line no-await-in-loop -- see above
       await ports.cluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
       return;
     } catch (error) {
