@@ -15,7 +15,10 @@ FROM node:22-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
-COPY . .
+COPY LICENSE rolldown.config.ts tsconfig*.json ./
+COPY charts ./charts
+COPY manifests-example ./manifests-example
+COPY src ./src
 # The image holds the same files as the package, which `npm pack` builds.
 RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
     && npm prune --omit=dev --ignore-scripts
