@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { ClusterPort, Following } from "../../src/ports/cluster-port.ts";
-import { admin, describeReal } from "../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../support/manifests/kube-manifests.ts";
-import { eventually } from "../support/runner/eventually.ts";
-import { interpose } from "../support/stack/interpose.ts";
-import { openTestStack } from "../support/stack/test-stack.ts";
+import type { ClusterPort, Following } from "../../../src/ports/cluster-port.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+import { interpose } from "../../support/stack/interpose.ts";
+import { openTestStack } from "../../support/stack/test-stack.ts";
 
 /** Once in a year: nothing but events wakes this agent. */
 const SELDOM = 'schedule: "0 0 1 1 *"';
