@@ -19,7 +19,8 @@ import { openLedger } from "./adapters/git/branches/report-branch.ts";
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import { openPreviewed, openSource } from "./adapters/git/source.ts";
+import type { openSource } from "./adapters/git/source.ts";
+import { SourcePool } from "./adapters/git/source-pool.ts";
 import { chooseSurroundings, seedExample } from "./adapters/git/surroundings.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins } from "./adapters/kubernetes/credentials/cluster-pins.ts";
@@ -75,6 +76,7 @@ const registry = new StackRegistry();
 /** One connection to the cluster for all stacks; opened by the first. */
 let connection: ReturnType<typeof connectKubernetes> | undefined;
 const clusterPins = new ClusterPins();
+const sources = new SourcePool();
 /** The embedded cluster, once somebody asked for it. */
 let embedded: Promise<OpenEmbedded> | undefined;
 
@@ -252,7 +254,7 @@ function sourceOf(
 ): SourcePort {
   return preview.adHoc === "working-tree"
     ? openSnapshot(source.url, source.path)
-    : openPreviewed(source, surroundings, preview);
+    : sources.openPreviewed(source, surroundings, preview);
 }
 
 async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
@@ -283,7 +285,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     openRenderers: (each) =>
       openRenderers(each, surroundingsOf(config, each, configFolder), process.env),
     openSibling: (sibling) =>
-      openPreviewed(
+      sources.openPreviewed(
         sibling.source,
         surroundingsOf(config, sibling, configFolder),
         siblingPreview(sibling, to),

@@ -45,6 +45,11 @@ export interface Following {
   stop(): void;
 }
 
+interface WriteGuard {
+  /** Checked after all queueing, during which the Lease may be lost. If false, the write fails with `conflict`. */
+  readonly mayWrite?: () => boolean;
+}
+
 export interface FollowingState {
   readonly kind: "syncing" | "synced" | "not-served" | "unreadable";
   /** Why not, one sentence; empty when synced. */
@@ -74,14 +79,14 @@ export interface KindsOf {
   readonly unanswered: readonly string[];
 }
 
-export interface ApplyRequest {
+export interface ApplyRequest extends WriteGuard {
   readonly ref: ObjectRef;
   /** The apply configuration. For an object that exists it carries `metadata.uid` and `metadata.resourceVersion`. */
   readonly body: JsonObject;
   readonly isDryRun: boolean;
 }
 
-export interface DeleteRequest {
+export interface DeleteRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;

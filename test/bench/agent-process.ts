@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 
 const WAIT_MS_MAX = 20 * 60_000;
 
@@ -29,10 +30,9 @@ export class AgentProcess {
   constructor(options: AgentOptions) {
     this.#options = options;
     const log = openSync(join(options.folder, "agent.log"), "w");
-    const probe = join(import.meta.dirname, "probe.js");
+    const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
     this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
       cwd: options.folder,
-      env: { ...process.env, BENCH_PROFILE: options.profilePrefix ?? "" },
       stdio: ["ignore", log, log, "ipc"],
     });
     closeSync(log);

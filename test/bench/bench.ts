@@ -21,8 +21,9 @@ const main = resolve(values.main);
 const sizes = values.sizes.split(",").map((label) => parseSize(label));
 const rows = new Set(values.rows.split(","));
 for (const row of rows) {
-  if (!ROW_NAMES.includes(row))
+  if (!ROW_NAMES.includes(row)) {
     throw new Error(`--rows: "${row}" is not one of ${ROW_NAMES.join(", ")}`);
+  }
 }
 if (values.profile !== undefined) await mkdir(values.profile, { recursive: true });
 if (rows.delete("version")) process.stdout.write(`${measureVersion(main)}\n`);

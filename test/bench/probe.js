@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { Session } from "node:inspector";
 
 const session = new Session();
-if (process.env.BENCH_PROFILE) {
+if (import.meta.url.endsWith("?profile")) {
   session.connect();
   session.post("Profiler.enable");
   session.post("Profiler.start");

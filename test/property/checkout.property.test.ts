@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { openSourceCache } from "../../src/agent/render/source-cache.ts";
@@ -44,9 +44,9 @@ const CHOICES = {
 
 type State = { -readonly [Name in keyof typeof CHOICES]: (typeof CHOICES)[Name][number] };
 
-const INITIAL = Object.fromEntries(
+const INITIAL: State = Object.fromEntries(
   Object.entries(CHOICES).map(([name, [first]]) => [name, first]),
-) as State;
+);
 
 function text(type: string, metadata: object, rest: object = {}): string {
   const [apiVersion, kind] = type.split(" ");
@@ -162,11 +162,19 @@ it("gives the result of a cold checkout after any history, and keeps the identit
           active?.manifests.some((old) => old !== manifest && isDeepStrictEqual(old, manifest)),
         );
         expect(copies).toEqual([]);
-        if (active !== undefined && state.digestKey === next.digestKey) {
-          expect(await readManifests(active.revision, optionsOf(state, source, cache))).toEqual(
-            active.manifests,
-          );
-        }
+        const earlier =
+          active &&
+          (await readManifests(
+            active.revision,
+            optionsOf({ ...state, digestKey: next.digestKey }, source, cache),
+          ));
+        const cold =
+          active &&
+          (await checkOut(
+            active.revision,
+            optionsOf({ ...state, digestKey: next.digestKey }, source),
+          ));
+        expect(earlier).toEqual(cold?.value.desired.manifests);
         [state, active] = [next, desired];
       }
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { parseManifestYaml } from "../../src/core/manifest/yaml/common-subset.ts";
@@ -10,10 +10,10 @@ const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c _
   " ",
 );
 const MARKS = [
-  ...` \n\t\r:-#"'\\[]{},|>&*!%?@\u00A0\u2028\uFEFFé`,
-  ...[": ", "- ", " #", "  ", "\n  ", "\n\n", "\n# c\n", "\n   # c\n", "---", "\n---\n", "\n...\n"],
-  ...["|-", "|+", "<<: ", "a: ", "''", "\\n", ".inf", "9007199254740993"],
-];
+  " \n\t\r:-#\"'\\[]{},|>&*!%?@\u00A0\u2028\uFEFFé".split(""),
+  [": ", "- ", " #", "  ", "\n  ", "\n\n", "\n# c\n", "\n   # c\n", "---", "\n---\n", "\n...\n"],
+  ["|-", "|+", "<<: ", "a: ", "''", "\\n", ".inf", "9007199254740993"],
+].flat();
 
 const word = fc.constantFrom(...WORDS);
 const mark = fc.constantFrom(...MARKS);
@@ -78,9 +78,7 @@ it("agrees with the full parser on values, places and validity, with or without 
           const at = position % (text.length + 1);
           text = text.slice(0, at) + inserted + text.slice(at + deleted);
         }
-        expect(summarize(parseManifestYaml(text)), JSON.stringify(text)).toEqual(
-          summarize(parseYaml(text)),
-        );
+        expect(summarize(parseManifestYaml(text))).toEqual(summarize(parseYaml(text)));
       },
     ),
     runs(2_000),

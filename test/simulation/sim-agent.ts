@@ -87,6 +87,10 @@ export function startAgent(
   });
   const stack = new Reconciler(setup, new StackRegistry(), {
     checkOut: async (commit) => source.checkOut(commit),
+    readManifests: async (commit) => {
+      const result = source.checkOut(commit);
+      return result.ok ? result.value.desired.manifests : [];
+    },
   });
   stack.queue.requestPass = () => {
     agent.looksAgain = true;

@@ -1,7 +1,10 @@
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { FolderSource, layFolderOver } from "../files/folder-source.ts";
 import { openSource } from "./source.ts";
+
+const COMMIT = /^[0-9a-f]{40}$/;
 
 type Repository = ReturnType<typeof openSource>;
 type Surroundings = Parameters<typeof openSource>[1];
@@ -21,6 +24,27 @@ export class SourcePool {
       new SharedRepository(openSource(config, surroundings), () => this.#shared.delete(key));
     this.#shared.set(key, shared);
     return shared.view(config.path);
+  }
+
+  /**
+   * The source that the config names, with another branch, tag or commit of it, or a folder, in place of the branch's tip: for
+   * plans of what is not merged yet. Nothing is read or requested yet.
+   *
+   * @throws {SourceError} `unsupported` for URLs that are not read.
+   */
+  openPreviewed(
+    config: SourceConfig,
+    surroundings: Surroundings,
+    preview: { readonly ref?: string; readonly folder?: string },
+  ): SourcePort {
+    const { ref, folder } = preview;
+    if (folder !== undefined) {
+      return layFolderOver(this.open(config, surroundings), new FolderSource(folder, config.path));
+    }
+    if (ref === undefined) return this.open(config, surroundings);
+    if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, surroundings);
+    const unpinned = { tag: undefined, semver: undefined, commit: undefined };
+    return this.open({ ...config, ...unpinned, branch: ref, mayBeTag: true }, surroundings);
   }
 }
 

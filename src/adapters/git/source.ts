@@ -1,8 +1,6 @@
 import { resolve } from "node:path";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
-import { FolderSource, layFolderOver } from "../files/folder-source.ts";
 import { LocalRepository } from "./local/repository.ts";
 import { openRemoteClone, type RepositorySurroundings } from "./remote/clone-settings.ts";
 import { locateRepository } from "./remote/location.ts";
@@ -44,27 +42,4 @@ export function openSource(
       return new RemoteRepository({ clone, verifier, path });
     }
   }
-}
-
-const COMMIT = /^[0-9a-f]{40}$/;
-
-/**
- * The source that the config names, with another branch, tag or commit of it, or a folder, in place of the branch's tip: for
- * plans of what is not merged yet. Nothing is read or requested yet.
- *
- * @throws {SourceError} `unsupported` for URLs that are not read.
- */
-export function openPreviewed(
-  config: SourceConfig,
-  surroundings: Parameters<typeof openSource>[1],
-  preview: { readonly ref?: string; readonly folder?: string },
-): SourcePort {
-  const { ref, folder } = preview;
-  if (folder !== undefined) {
-    return layFolderOver(openSource(config, surroundings), new FolderSource(folder, config.path));
-  }
-  if (ref === undefined) return openSource(config, surroundings);
-  if (COMMIT.test(ref)) return openSource({ ...config, commit: ref }, surroundings);
-  const unpinned = { tag: undefined, semver: undefined, commit: undefined };
-  return openSource({ ...config, ...unpinned, branch: ref, mayBeTag: true }, surroundings);
 }

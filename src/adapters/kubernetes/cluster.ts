@@ -151,7 +151,7 @@ export class KubernetesCluster implements ClusterPort {
     });
   }
 
-  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyAnswer> {
+  async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyAnswer> {
     const query = {
       force: "true",
       fieldValidation: "Strict",
@@ -162,6 +162,7 @@ export class KubernetesCluster implements ClusterPort {
       path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query(query)}`,
       body,
       contentType: "application/apply-patch+yaml",
+      mayWrite,
     });
     if (!isDryRun && servesKinds(ref.id)) this.#kindsChanged();
     const object = shareEqualParts(answer.body, this.#lastApplied.get(ref.id.kind));
@@ -191,9 +192,10 @@ export class KubernetesCluster implements ClusterPort {
     return answer.body;
   }
 
-  async delete({ ref, uid, resourceVersion }: DeleteRequest): Promise<void> {
+  async delete({ ref, uid, resourceVersion, mayWrite }: DeleteRequest): Promise<void> {
     const answer = await this.#client.send({
       method: "DELETE",
+      mayWrite,
       path: pathOf(await this.#kindOf(ref), ref),
       body: {
         apiVersion: "v1",

@@ -1,16 +1,24 @@
+import { createHash } from "node:crypto";
 import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/object/json.ts";
-import { resourceVersionOf } from "../../core/object/live-object.ts";
+import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
+import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import { translateRefusal } from "./http/api-errors.ts";
-import type { ApiAnswer, HttpClient } from "./http/client.ts";
+import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
 
 /** How long a Lease is ours without a sign of life. */
 const DURATION_SECONDS = 15;
 /** We stop writing well before others may start: clocks run at the same speed, but writes take time. */
 const RENEW_WITHIN_MS = 10_000;
 const TRIES_MAX = 3;
+/** Leaves time for another attempt before the Lease expires. */
+const TIMEOUT_MS = 7_000;
+
+/** One Lease with an annotation per replica needs no right to list or delete. No stack's Lease has a dot in its name. */
+const REPLICAS_LEASE = "lockstep.replicas";
+const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
+const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
 export interface KubernetesLeaseOptions {
   readonly client: HttpClient;
@@ -36,25 +44,59 @@ interface Observation {
  * @see https://kubernetes.io/docs/concepts/architecture/leases/
  */
 export class KubernetesLease implements LeasePort {
+  readonly replicaId: string;
   readonly #options: KubernetesLeaseOptions;
   readonly #observed = new Map<string, Observation>();
+  /** Each Lease as it was last read or written. */
+  readonly #last = new Map<string, JsonObject>();
+  /** A write may succeed although its response is lost. The next call then looks like a renewal. */
+  readonly #unreportedAcquisitions = new Set<string>();
+  readonly #unreportedResets = new Set<string>();
 
   constructor(options: KubernetesLeaseOptions) {
     this.#options = options;
+    this.replicaId = createHash("sha256").update(options.holder).digest("hex").slice(0, 16);
   }
 
-  async hold(name: string): Promise<LeaseState> {
+  async hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState> {
     for (let tries = 1; ; tries += 1) {
-      const state = await this.#tryHold(name);
-      if (state !== undefined) return state;
+      // A renewal needs no read, because it is conditional on the resource version.
+      const last = this.#last.get(name);
+      const own = tries === 1 && holderOf(last) === this.#options.holder ? last : undefined;
+      const state = await this.#tryHold(name, own, mayAcquire);
+      if (state !== undefined) {
+        return this.#unreportedResets.delete(name) ? { ...state, wasReset: true } : state;
+      }
       if (tries === TRIES_MAX) {
         throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
       }
     }
   }
 
+  async writeHeartbeats(
+    changes: ReadonlyMap<string, Heartbeat | undefined>,
+  ): Promise<ReadonlyMap<string, Heartbeat>> {
+    const annotations = Object.fromEntries(
+      [...changes].map(([id, heartbeat]) => [
+        HEARTBEAT_PREFIX + id,
+        heartbeat === undefined ? null : heartbeatText(heartbeat),
+      ]),
+    );
+    for (let tries = 1; ; tries += 1) {
+      const answer = await this.#merge(REPLICAS_LEASE, { metadata: { annotations } });
+      if (answer.status !== 404 || tries === TRIES_MAX) {
+        this.#refuse(answer, REPLICAS_LEASE);
+        return readHeartbeats(answer.body);
+      }
+      const created = await this.#create(REPLICAS_LEASE, {});
+      if (isMissingNamespace(created)) await this.#createNamespace(created, REPLICAS_LEASE);
+      else if (created.status !== 409) this.#refuse(created, REPLICAS_LEASE);
+    }
+  }
+
   async release(name: string): Promise<void> {
     const lease = await this.#read(name);
+    this.#last.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
     const answer = await this.#patch(name, lease, { holderIdentity: "", leaseDurationSeconds: 1 });
     // Gone, or taken by others meanwhile: it is no longer ours, which is what was asked.
@@ -73,25 +115,32 @@ export class KubernetesLease implements LeasePort {
   }
 
   /** `undefined`: the Lease changed under our hands. */
-  async #tryHold(name: string): Promise<LeaseState | undefined> {
+  async #tryHold(
+    name: string,
+    own: JsonObject | undefined,
+    mayAcquire: (() => boolean) | undefined,
+  ): Promise<LeaseState | undefined> {
     const startedAtMs = this.#options.clock.now();
-    const lease = await this.#read(name);
-    if (lease !== undefined) {
-      const expiresAtMs = this.#expiryOf(name, lease);
-      const holder = holderOf(lease);
-      if (holder !== "" && holder !== this.#options.holder && startedAtMs < expiresAtMs) {
-        return { kind: "taken", holder, expiresAtMs };
-      }
+    const lease = own ?? (await this.#read(name));
+    const holder = holderOf(lease);
+    if (holder !== this.#options.holder) {
+      const expiresAtMs =
+        lease === undefined || holder === "" ? startedAtMs : this.#expiryOf(name, lease);
+      if (startedAtMs < expiresAtMs) return { kind: "taken", holder, expiresAtMs };
+      if (mayAcquire?.() === false) return { kind: "taken", holder: "", expiresAtMs };
+      this.#unreportedAcquisitions.add(name);
     }
     const answer =
       lease === undefined
-        ? await this.#create(name)
+        ? await this.#create(name, { ...this.#freshSpec(), leaseTransitions: 0 })
         : await this.#patch(name, lease, this.#nextSpec(lease));
     if (isMissingNamespace(answer)) return this.#createNamespace(answer, name);
     if (answer.status === 409 || answer.status === 404) return undefined;
     this.#refuse(answer, name);
     this.#observed.delete(name);
-    return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS };
+    this.#last.set(name, answer.body);
+    const isAcquired = this.#unreportedAcquisitions.delete(name);
+    return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS, isAcquired };
   }
 
   #expiryOf(name: string, lease: JsonObject): number {
@@ -124,32 +173,42 @@ export class KubernetesLease implements LeasePort {
   }
 
   async #read(name: string): Promise<JsonObject | undefined> {
-    const answer = await this.#options.client.send({ method: "GET", path: this.#path(name) });
-    if (answer.status === 404) return undefined;
+    const last = this.#last.get(name);
+    const answer = await this.#send({ method: "GET", path: this.#path(name) });
+    if (answer.status === 404) {
+      if (this.#last.delete(name)) this.#unreportedResets.add(name);
+      return undefined;
+    }
     this.#refuse(answer, name);
+    if (last !== undefined && !follows(answer.body, last)) this.#unreportedResets.add(name);
+    this.#last.set(name, answer.body);
     return answer.body;
   }
 
-  async #create(name: string): Promise<ApiAnswer> {
+  async #create(name: string, spec: JsonObject): Promise<ApiAnswer> {
     const { namespace } = this.#options;
-    return this.#options.client.send({
+    return this.#send({
       method: "POST",
       path: this.#query(this.#path("")),
       body: {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
         metadata: { name, namespace },
-        spec: { ...this.#freshSpec(), leaseTransitions: 0 },
+        spec,
       },
     });
   }
 
   async #patch(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiAnswer> {
-    return this.#options.client.send({
+    return this.#merge(name, { metadata: { resourceVersion: resourceVersionOf(lease) }, spec });
+  }
+
+  async #merge(name: string, body: JsonObject): Promise<ApiAnswer> {
+    return this.#send({
       method: "PATCH",
       path: this.#query(this.#path(name)),
       contentType: "application/merge-patch+json",
-      body: { metadata: { resourceVersion: resourceVersionOf(lease) }, spec },
+      body,
     });
   }
 
@@ -173,6 +232,10 @@ export class KubernetesLease implements LeasePort {
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
     if (answer.status >= 400 && answer.status !== 409) this.#refuse(missing, lease);
+  }
+
+  async #send(request: ApiRequest): Promise<ApiAnswer> {
+    return this.#options.client.send({ ...request, timeoutMs: TIMEOUT_MS });
   }
 
   #refuse(answer: ApiAnswer, name: string): void {
@@ -204,6 +267,30 @@ function isMissingNamespace(answer: ApiAnswer): boolean {
   return answer.status === 404 && textAt(answer.body, "details", "kind") === "namespaces";
 }
 
-function holderOf(lease: JsonObject): string {
+function follows(lease: JsonObject, earlier: JsonObject): boolean {
+  return (
+    uidOf(lease) === uidOf(earlier) &&
+    !(Number(resourceVersionOf(lease)) < Number(resourceVersionOf(earlier)))
+  );
+}
+
+function heartbeatText({ group, sequence, readable, webhooks }: Heartbeat): string {
+  return `group=${group} sequence=${sequence} readable=${readable} webhooks=${webhooks}`;
+}
+
+function readHeartbeats(lease: JsonObject): ReadonlyMap<string, Heartbeat> {
+  const heartbeats = new Map<string, Heartbeat>();
+  for (const [key, text] of Object.entries(objectAt(lease, "metadata", "annotations") ?? {})) {
+    if (!key.startsWith(HEARTBEAT_PREFIX) || typeof text !== "string") continue;
+    const [, group, ...counts] = HEARTBEAT.exec(text) ?? [];
+    const [sequence = 0, readable = 0, webhooks = 0] = counts.map(Number);
+    if (group !== undefined) {
+      heartbeats.set(key.slice(HEARTBEAT_PREFIX.length), { group, sequence, readable, webhooks });
+    }
+  }
+  return heartbeats;
+}
+
+function holderOf(lease: JsonObject | undefined): string {
   return textAt(lease, "spec", "holderIdentity") ?? "";
 }

@@ -48,7 +48,7 @@ export async function executeSteps(
       "why" in step ? each === undefined || each.kind === "written" : each?.kind === "deleted",
     );
     return mayStart
-      ? limit(async () => attempt(step, options, async () => execute(step, options.cluster)))
+      ? limit(async () => attempt(step, options, async () => execute(step, options)))
       : SKIPPED;
   }
   for (const step of steps) running.set(objectKey(step.ref.id), start(step));
@@ -89,12 +89,16 @@ async function attempt(
   return (await (send === undefined ? request() : send(step, request))) ?? SKIPPED;
 }
 
-async function execute(step: Step, cluster: ClusterPort): Promise<Outcome> {
-  if (!("why" in step)) return remove(step, cluster);
+async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<Outcome> {
+  if (!("why" in step)) return remove({ ...step, mayWrite }, cluster);
   const { ref, why, transfer, intent } = step;
   let { live } = step;
-  if (why === "recreate" && live !== undefined)
-    return remove({ ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live) }, cluster);
+  if (why === "recreate" && live !== undefined) {
+    return remove(
+      { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite },
+      cluster,
+    );
+  }
   let isHalfDone = false;
   try {
     if (why === "release" || transfer.length > 0) {
@@ -106,6 +110,7 @@ async function execute(step: Step, cluster: ClusterPort): Promise<Outcome> {
       ref,
       body: live === undefined ? intent : guardBody(intent, live),
       isDryRun: false,
+      mayWrite,
     });
     return { kind: "written", object };
   } catch (error) {
@@ -146,7 +151,8 @@ function failureOf(error: unknown): Extract<StepResult, { readonly kind: "confli
 
 /** Requests that changed something. An ownership transfer is a request of its own. */
 export function countWrites(step: Step, outcome: Outcome): number {
-  if (outcome.kind === "written")
+  if (outcome.kind === "written") {
     return "why" in step && step.why !== "release" && step.transfer.length > 0 ? 2 : 1;
+  }
   return outcome.kind === "deleted" || ("isHalfDone" in outcome && outcome.isHalfDone) ? 1 : 0;
 }

@@ -7,6 +7,13 @@ import { pause } from "../runtime/timers.ts";
 
 /** A third of the Lease's 15 seconds. */
 const RENEW_MS = 5_000;
+/** After a failed renewal, while the Lease still lasts. */
+const RETRY_MS = 1_000;
+
+/** Shown as the holder while a free Lease is left to others. */
+const NEXT_HOLDER = "another replica";
+
+type Holding = Pick<LeasePort, "hold">;
 
 interface ElectorOptions {
   readonly stack: string;
@@ -14,6 +21,8 @@ interface ElectorOptions {
   readonly log: LogPort;
   /** `resumed`: an overdue renewal succeeded, and no other process held the Lease in between. */
   readonly onChange: (change: "acquired" | "lost" | "resumed") => void;
+  /** The cluster may have been rebuilt or restored, which leaves watches silent. */
+  readonly onReset?: () => void;
 }
 
 /** Decides whether this process may write a stack. It leads until it takes part in an election. */
@@ -22,6 +31,7 @@ export class LeaderElector {
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
   #term = 0;
+  #nextAttemptMs = RENEW_MS;
 
   constructor(options: ElectorOptions) {
     this.#options = options;
@@ -41,7 +51,7 @@ export class LeaderElector {
   }
 
   /** Acquires or renews the Lease. @throws {ClusterError} */
-  async acquire(lease: LeasePort): Promise<LeaseState> {
+  async acquire(lease: Holding): Promise<LeaseState> {
     if (this.#leadsUntilMs === Number.POSITIVE_INFINITY) this.#leadsUntilMs = undefined;
     const state = await lease.hold(stackObjectName(this.#options.stack));
     this.observe(state);
@@ -49,15 +59,21 @@ export class LeaderElector {
   }
 
   /** Like `acquire`, but logs API errors. A Lease that cannot be renewed lasts until it expires. */
-  async tryAcquire(lease: LeasePort): Promise<void> {
+  async tryAcquire(lease: Holding): Promise<void> {
     const { log, stack } = this.#options;
     const state = await orWarning(log, stack, async () => this.acquire(lease));
-    if (state === undefined && !this.isLeader) this.#stepDown();
+    if (state !== undefined) return;
+    this.#nextAttemptMs = this.isLeader ? RETRY_MS : RENEW_MS;
+    if (!this.isLeader) this.#stepDown();
   }
 
   observe(state: LeaseState): void {
+    if (state.wasReset === true) this.#options.onReset?.();
+    this.#nextAttemptMs = RENEW_MS;
     if (state.kind === "taken") {
-      this.#otherHolder = state.holder;
+      const leftMs = state.expiresAtMs - this.#options.clock.now();
+      if (state.holder !== "" && leftMs > 0) this.#nextAttemptMs = Math.min(leftMs + 10, RENEW_MS);
+      this.#otherHolder = state.holder === "" ? NEXT_HOLDER : state.holder;
       this.#stepDown();
       return;
     }
@@ -72,7 +88,7 @@ export class LeaderElector {
   /** Calls `renew` at the renewal interval until the signal. */
   async repeat(renew: () => Promise<void>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await pause(this.#options.clock, RENEW_MS, signal);
+      await pause(this.#options.clock, this.#nextAttemptMs, signal);
       if (!signal.aborted) await renew();
     }
   }
@@ -95,8 +111,19 @@ export class LeaderElector {
   /** A Lease that cannot be released expires by itself. */
   async release(lease: LeasePort): Promise<void> {
     const { log, stack } = this.#options;
-    if (this.isLeader)
+    if (this.isLeader) {
       await orWarning(log, stack, async () => lease.release(stackObjectName(stack)));
+    }
+  }
+
+  /** Stops leading at once, and releases the Lease once `drain` has waited for the writes under way. @throws {ClusterError} */
+  async handOver(lease: LeasePort, drain: () => Promise<void>): Promise<void> {
+    const { log, stack } = this.#options;
+    log.info("handing the stack over to another replica", { stack });
+    this.#otherHolder = NEXT_HOLDER;
+    this.#stepDown();
+    await drain();
+    await lease.release(stackObjectName(stack));
   }
 
   #stepDown(): void {

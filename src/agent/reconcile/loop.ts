@@ -1,7 +1,9 @@
+import { stackObjectName } from "../../core/base/stack-object-name.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { explainWatching } from "../../core/messages/stack-state.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { StackBalancer } from "../leader/balancer.ts";
 import { orWarning } from "../runtime/errors.ts";
 import { pause, Timer } from "../runtime/timers.ts";
 import { PassRateLimit } from "./rate-limit.ts";
@@ -15,6 +17,8 @@ export interface RunOptions {
   readonly schedule: SchedulePort;
   /** Without a Lease, this process is the only writer. */
   readonly lease: LeasePort | undefined;
+  /** Shares the stacks with other replicas. Without it, a free Lease is always acquired. */
+  readonly balancer?: StackBalancer | undefined;
   /** The caller has more to write, and releases the Lease itself. */
   readonly keepsLease?: boolean;
   /** Called after each pass, and without an outcome when the status changes during one. */
@@ -26,7 +30,7 @@ export interface RunOptions {
 /** Runs a stack until the signal. Git is fetched beside the passes, so a new commit stops a running pass between two steps. */
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
   const { elector, queue, requests, setup, source } = stack;
-  const { lease } = options;
+  const { lease, balancer } = options;
   const ended = new AbortController();
   const { signal } = ended;
   function wake(): void {
@@ -44,7 +48,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   ];
   requests.enable();
   try {
-    if (lease !== undefined) await renew(stack, lease);
+    if (lease !== undefined) await renew(stack, lease, balancer);
     // An older revision must not be applied before the repository has been asked.
     source.fetches.fire();
     const fetched = source.fetches.wait().then(async () => fetchTip(stack));
@@ -52,7 +56,11 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
       fetched.then(async () => fetchLoop(stack, signal)),
       fetched.then(async () => passLoop(stack, options, signal)).finally(end),
       stack.planning.external.poll(signal, () => queue.requestPass()),
-      lease && elector.repeat(async () => renew(stack, lease), signal),
+      lease &&
+        elector.repeat(async () => {
+          await renew(stack, lease, balancer);
+          if (balancer !== undefined) await rebalance(stack, lease, balancer);
+        }, signal),
     ]);
   } finally {
     end();
@@ -67,16 +75,39 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
 async function renew(
   { elector, queue, setup, watchdog }: Reconciler,
   lease: LeasePort,
+  balancer: StackBalancer | undefined,
 ): Promise<void> {
+  const limited = balancer && { hold: async (name: string) => balancer.hold(lease, name) };
   const before = elector.otherHolder;
-  await watchdog.guard("lease", async () => elector.tryAcquire(lease));
+  await watchdog.guard("lease", async () => elector.tryAcquire(limited ?? lease));
   const holder = elector.otherHolder;
   if (holder === before) return;
   queue.requestPass();
   const stack = setup.config.name;
-  if (holder === undefined)
+  if (holder === undefined) {
     setup.ports.log.info("acquired the stack's Lease; this agent is now the leader", { stack });
-  else setup.ports.log.info(explainWatching(), { stack, holder });
+  } else setup.ports.log.info(explainWatching(), { stack, holder });
+}
+
+/** A stack that is being written stays, so that no write of ours arrives after one of the next leader. */
+async function rebalance(
+  stack: Reconciler,
+  lease: LeasePort,
+  balancer: StackBalancer,
+): Promise<void> {
+  const { elector, setup, status } = stack;
+  if (!elector.isLeader || !balancer.hasSurplus || !stack.isIdle) return;
+  await orWarning(setup.ports.log, setup.config.name, async () => {
+    // The next leader continues from the stored state, which includes the reports that are still to be written.
+    await stack.recorder.flush();
+    if (
+      stack.isIdle &&
+      stack.status === status &&
+      balancer.shed(stackObjectName(setup.config.name))
+    ) {
+      await elector.handOver(lease, async () => stack.flush());
+    }
+  });
 }
 
 async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {

@@ -20,7 +20,7 @@ import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
 import type { StackRegistry, Waits } from "../siblings/registry.ts";
 import { Siblings } from "../siblings/siblings.ts";
-import { checkOut } from "../source/checkout.ts";
+import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
 import { StateStore } from "../state/store.ts";
 import { Recorder } from "./recorder.ts";
@@ -52,6 +52,7 @@ export interface PassOptions {
 /** The simulation replaces these, to skip parsing and to check each plan. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
+  readonly readManifests?: typeof readManifests;
   readonly planner?: Pick<Planner, "plan">;
 }
 
@@ -81,6 +82,7 @@ export class Reconciler {
   readonly #registry: StackRegistry;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
+  #isInPass = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
     const { clock, log } = setup.ports;
@@ -95,6 +97,7 @@ export class Reconciler {
       errors: this.errors,
       queue,
       checkOut: overrides.checkOut ?? checkOut,
+      readManifests: overrides.readManifests ?? readManifests,
     });
     this.cache = new ClusterCache(setup, this.state, queue);
     this.siblings = new Siblings(setup, registry);
@@ -103,6 +106,11 @@ export class Reconciler {
       stack: setup.config.name,
       clock,
       log,
+      onReset() {
+        state.invalidate();
+        for (const watch of cache.watches.all) watch.relist();
+        queue.requestPass();
+      },
       onChange(change) {
         // Another leader may have applied a newer commit and changed the stored state.
         if (change !== "resumed") state.invalidate();
@@ -146,6 +154,11 @@ export class Reconciler {
     );
   }
 
+  /** No pass, slow write or report is under way. */
+  get isIdle(): boolean {
+    return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
+  }
+
   get isWaitingForSibling(): boolean {
     return this.#registry.isWaitingForProgress(this.setup.config.name);
   }
@@ -156,6 +169,7 @@ export class Reconciler {
     const stack = this.setup.config.name;
     const startedAtMs = clock.now();
     metrics.passStarted(stack);
+    this.#isInPass = true;
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
       .catch((error: unknown) => {
@@ -164,6 +178,7 @@ export class Reconciler {
         this.#status.markUnknown({ refusals: this.errors.list() });
         return this.#idle();
       });
+    this.#isInPass = false;
     const { status } = this;
     const durationMs = clock.now() - startedAtMs;
     metrics.passEnded({
@@ -216,8 +231,9 @@ export class Reconciler {
     this.source.inputs.close();
     this.#registry.delete(config.name);
     await this.flush();
-    for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses])
+    for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();
+    }
     const open = [
       ports.source,
       ports.ledger,
@@ -271,8 +287,9 @@ export class Reconciler {
     planning.learn({ ...planned, plan }, execution.results);
     const previous = this.status;
     const found = this.#status.summarize(planned.look, execution, isPreview);
-    if (acts)
+    if (acts) {
       await this.recorder.record({ ...found, plan, index: planned.index, previous }, isLeader);
+    }
     return {
       steps: execution.steps,
       drifts: plan.active.flatMap(({ drifts }) => drifts),

@@ -10,6 +10,8 @@ const FORGE_INTERVAL_MS = 10_000;
 
 /** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */
 export class WebhookRouter {
+  /** Called for each webhook that concerns a stack. */
+  onAccepted: (() => void) | undefined;
   readonly #routes = new Set<{
     readonly repository: string | undefined;
     readonly triggers: readonly (() => void)[];
@@ -40,6 +42,7 @@ export class WebhookRouter {
       ({ repository }) => keys.size === 0 || keys.has(repository),
     );
     for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
+    if (routes.length > 0) this.onAccepted?.();
     return routes.length;
   }
 }

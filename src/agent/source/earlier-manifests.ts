@@ -1,10 +1,10 @@
 import { SourceError } from "../../core/base/errors.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
+import { indexOfKey } from "../../core/manifest/parsing/reassembly.ts";
 import { explainLostCommit } from "../../core/messages/errors.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { CheckOut } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable";
@@ -12,7 +12,7 @@ export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unre
 interface Reader {
   readonly setup: StackSetup;
   readonly inputs: StackInputs;
-  readonly checkOut: (inputs: InputOptions) => Promise<CheckOut>;
+  readonly readManifests: (inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
 /**
@@ -30,14 +30,10 @@ export async function readEarlier(
   if (!/^[0-9a-f]{40}$/.test(commit)) return "lost";
   const found = new Map<ObjectKey, Manifest>();
   async function search(inputs: InputOptions): Promise<void> {
-    const parsed = await reader.checkOut(inputs);
-    for (const manifest of parsed.ok ? parsed.value.desired.manifests : []) {
-      const key = objectKey(manifest.id);
-      if (
-        wanted.has(key) &&
-        !found.has(key) &&
-        (wanted.get(key) ?? manifest.digest) === manifest.digest
-      ) {
+    const manifests = await reader.readManifests(inputs);
+    for (const [key, digest] of wanted) {
+      const manifest = found.has(key) ? undefined : manifests[indexOfKey(manifests, key)];
+      if (manifest !== undefined && (digest ?? manifest.digest) === manifest.digest) {
         found.set(key, manifest);
       }
     }

@@ -12,7 +12,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
-import type { CheckedOut, CheckOut, checkOut } from "./checkout.ts";
+import type { CheckedOut, CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
 import { describeCheckOut } from "./checkout-options.ts";
 import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
@@ -22,6 +22,7 @@ interface Parts {
   readonly errors: StackErrors;
   readonly queue: WorkQueue;
   readonly checkOut: typeof checkOut;
+  readonly readManifests: typeof readManifests;
 }
 
 export interface ActiveRevision extends CheckedOut {
@@ -144,22 +145,12 @@ export class SourceTracker {
    * @returns false while a new leader cannot read the recorded commit, which may be newer than its own.
    */
   async checkHistory(before: string): Promise<boolean> {
-    const { config, ports } = this.#setup;
     const commit = this.desired?.revision ?? "";
     if (commit === this.#compared) return true;
     const epoch = this.#epoch;
 
     try {
-      // Tags and pinned commits need not descend from one another.
-      const isBranch = followsBranch(config.source);
-      const isNeeded = before !== "" && before !== commit && (isBranch || this.#compared === "");
-      const rewrite = isNeeded ? await findRewrite(ports.source, before, commit) : undefined;
-      if (rewrite !== undefined && isBranch) {
-        ports.log.warn(
-          `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${rewrite}`,
-          { stack: config.name, commit, before },
-        );
-      }
+      if (before !== "" && before !== commit) await this.#compare(before, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (this.#compared === "" && error.retry === "after-wait") {
@@ -182,15 +173,30 @@ export class SourceTracker {
     return readEarlier(commit, wanted, {
       setup: this.#setup,
       inputs: this.inputs,
-      checkOut: async (inputs) => this.#checkOut(commit, inputs),
+      readManifests: async (inputs) => this.#parts.readManifests(commit, this.#optionsOf(inputs)),
     });
+  }
+
+  /** @throws {SourceError} if the commit before cannot be read. */
+  async #compare(before: string, commit: string): Promise<void> {
+    const { config, ports } = this.#setup;
+    // Tags and pinned commits need not descend from one another.
+    const isBranch = followsBranch(config.source);
+    if (!isBranch && this.#compared !== "") return;
+    const rewrite = await findRewrite(ports.source, before, commit);
+    if (rewrite === undefined || !isBranch) return;
+    ports.log.warn(
+      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${rewrite}`,
+      { stack: config.name, commit, before },
+    );
   }
 
   async #activate(): Promise<void> {
     const { inputs } = this;
     const hasNewInputs = await inputs.refresh(this.#tip);
-    if (hasNewInputs && this.#rejected !== undefined)
+    if (hasNewInputs && this.#rejected !== undefined) {
       this.#rejected = { ...this.#rejected, commit: "", retryAtMs: undefined };
+    }
     if (await this.#isUnknownKindServed()) {
       const lastGood = await inputs.lastGood();
       if (this.desired !== undefined) await this.#try(this.desired.revision, lastGood);
@@ -220,17 +226,18 @@ export class SourceTracker {
     if (isTip && this.isTipRejected && ports.clock.now() < (this.retryAtMs ?? Infinity)) return;
     const epoch = this.#epoch;
     try {
-      const result = await this.#checkOut(commit, inputs);
+      const result = await this.#parts.checkOut(commit, this.#optionsOf(inputs));
       const message = result.ok ? (await ports.source.readCommit(commit)).message : "";
       if (epoch !== this.#epoch) return;
       if (result.ok) {
         this.#active = { ...result.value, confirmsPrune: confirmsPrune(message, config.name) };
         this.inputs.activate(result.value.desired, inputs);
       }
-      if (isTip)
+      if (isTip) {
         this.#rejected = result.ok
           ? undefined
           : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
+      }
       if (commit === this.#unreadableTip) this.#clearError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -239,9 +246,9 @@ export class SourceTracker {
     }
   }
 
-  async #checkOut(commit: string, inputs: InputOptions): Promise<CheckOut> {
+  #optionsOf(inputs: InputOptions): CheckOutOptions {
     const options = describeCheckOut(this.#setup, { ...this.#setup.ports, cache: this.#cache });
-    return this.#parts.checkOut(commit, { ...options, ...inputs });
+    return { ...options, ...inputs };
   }
 
   /** The checkout had to guess whether an unknown kind is namespaced, so it is repeated once the kind is served. */

@@ -3,7 +3,13 @@ import { type JsonObject, numberAt, textAt } from "../../../src/core/object/json
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { LeaseState } from "../../../src/ports/lease-port.ts";
 import { connectTestCluster } from "../../support/cluster/connect-test-cluster.ts";
-import { admin, describeReal, freshNamespace } from "../../support/cluster/real-cluster.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  takeUser,
+} from "../../support/cluster/real-cluster.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../../support/time/system-ports.ts";
 
 describeReal("LeasePort on a real API server", () => {
@@ -66,6 +72,57 @@ describeReal("LeasePort on a real API server", () => {
     );
     const states = await Promise.all(replicas.map(async ({ lease }) => lease.hold("shop")));
     expect(states.filter((state) => state.kind === "held")).toHaveLength(1);
+  });
+
+  test("heartbeats need only get, create and patch, and outlast the deletion of their Lease", async () => {
+    const namespace = await freshNamespace();
+    const user = await takeUser({ isAdmin: false });
+    const rbac = {
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      metadata: { name: "leases", namespace },
+    };
+    const rules = [
+      {
+        apiGroups: ["coordination.k8s.io"],
+        resources: ["leases"],
+        verbs: ["get", "create", "patch"],
+      },
+    ];
+    await admin().create({ ...rbac, kind: "Role", rules });
+    await admin().create({
+      ...rbac,
+      kind: "RoleBinding",
+      roleRef: { kind: "Role", name: "leases" },
+      subjects: [{ kind: "User", name: user.name }],
+    });
+    const { lease } = await connectTestCluster({ namespace, holder: "first", user });
+    const beat = { group: "shop", sequence: 1, readable: 2, webhooks: 3 };
+    async function write(id: string, value?: typeof beat): Promise<object> {
+      return Object.fromEntries(await lease.writeHeartbeats(new Map([[id, value]])));
+    }
+    await eventually("the role takes effect", async () => write("a", beat));
+    expect(await write("b", beat)).toEqual({ a: beat, b: beat });
+    expect(await write("a")).toEqual({ b: beat });
+    await admin().delete({
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      namespace,
+      name: "lockstep.replicas",
+    });
+    expect(await write("a", beat)).toEqual({ a: beat });
+  });
+
+  test("a holder learns that another one held the Lease in between, or that it vanished", async () => {
+    const namespace = await freshNamespace();
+    const { lease } = await connectTestCluster({ namespace, holder: "first" });
+    const target = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace, name: "shop" };
+    await lease.hold("shop");
+    expect(await lease.hold("shop")).toMatchObject({ isAcquired: false });
+    await admin().patch(target, { merge: { spec: { holderIdentity: "" } } });
+    expect(await lease.hold("shop")).toMatchObject({ isAcquired: true });
+    await admin().delete(target);
+    expect(await lease.hold("shop")).toMatchObject({ isAcquired: true, wasReset: true });
+    expect(await lease.hold("shop")).not.toHaveProperty("wasReset");
   });
 
   test("the agent's namespace is made when it is missing", async () => {

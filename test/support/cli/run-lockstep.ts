@@ -11,6 +11,7 @@ export interface LockstepOptions {
   readonly folder: string;
   /** The entry point of another build. */
   readonly main?: string;
+  readonly timeoutMs?: number;
   /** More of the environment; there is only PATH otherwise. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -27,7 +28,7 @@ export interface LockstepResult {
 export interface RunningLockstep {
   /** What it has said so far. */
   said(): string;
-  signal(name: "SIGTERM" | "SIGINT" | "SIGKILL"): void;
+  signal(name: "SIGTERM" | "SIGINT" | "SIGKILL" | "SIGSTOP" | "SIGCONT"): void;
   /** Resolves at its end. */
   readonly ended: Promise<LockstepResult>;
 }
@@ -49,15 +50,16 @@ export async function lockstep(
   return spawnLockstep(args, options).ended;
 }
 
-function spawnLockstep(
+/** The caller must end it. */
+export function spawnLockstep(
   args: readonly string[],
-  { folder, env = {}, main = MAIN }: LockstepOptions,
+  { folder, env = {}, main = MAIN, timeoutMs = TIMEOUT_MS }: LockstepOptions,
 ): RunningLockstep {
   const child = spawn(process.execPath, [main, ...args], {
     cwd: folder,
     env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
     stdio: ["ignore", "pipe", "pipe"],
-    timeout: TIMEOUT_MS,
+    timeout: timeoutMs,
     killSignal: "SIGKILL",
   });
   const texts = { stdout: "", stderr: "" };

@@ -6,19 +6,24 @@ import type { Json } from "../../../core/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 import { RequestSlots } from "./request-slots.ts";
-import { type ApiAnswer, type ApiStream, type HttpRequest, Transport } from "./transport.ts";
+import {
+  type ApiAnswer,
+  type ApiStream,
+  type HttpRequest,
+  type SendOptions,
+  Transport,
+} from "./transport.ts";
 
 export type { ApiAnswer };
 
 /** One request to the API server. */
-export interface ApiRequest {
+export interface ApiRequest extends SendOptions {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Path and query. */
   readonly path: string;
   readonly body?: Json;
   readonly contentType?: string;
   readonly accept?: string;
-  readonly signal?: AbortSignal | undefined;
 }
 
 interface HttpClientOptions {
@@ -95,16 +100,18 @@ export class HttpClient {
     const limits = isRead(request) || this.#delaysWrites ? READ_RETRIES : WRITE_RETRIES;
     const key = `${request.method} ${request.path}`;
     const known = this.#throttled.get(key);
-    if (known !== undefined)
+    if (known !== undefined) {
       return { ...known, retryAfterMs: Math.ceil(this.#throttled.getRemainingTTL(key)) };
+    }
     for (let tries = 1, totalMs = 0; ; tries += 1) {
       const answer = await this.#slots.run(async () => this.#sendAuthorized(request));
       if (!isBusy(answer)) return answer;
       const waitMs = answer.retryAfterMs ?? DEFAULT_WAIT_MS;
       totalMs += waitMs;
       if (tries === limits.triesMax || waitMs > limits.waitMsMax || totalMs > limits.totalMsMax) {
-        if (waitMs > 0)
+        if (waitMs > 0) {
           this.#throttled.set(key, answer, { ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX) });
+        }
         return answer;
       }
       const { signal } = this.#session.closed;
@@ -128,8 +135,9 @@ export class HttpClient {
       signal,
       idleMs,
     );
-    if (stream.kind === "refused" && stream.answer.status === 401)
+    if (stream.kind === "refused" && stream.answer.status === 401) {
       this.#options.credentials.drop(credentials);
+    }
     return stream;
   }
 
@@ -165,7 +173,7 @@ export class HttpClient {
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiAnswer> {
     const transport = this.#transportFor(credentials);
     this.#session.counts[isRead(request) ? "reads" : "writes"] += 1;
-    return transport.send(this.#encode(request, credentials), request.signal);
+    return transport.send(this.#encode(request, credentials), request);
   }
 
   #encode(
@@ -187,8 +195,9 @@ export class HttpClient {
 
   #transportFor(credentials: Credentials): Transport {
     const { closed, transport } = this.#session;
-    if (closed.signal.aborted)
+    if (closed.signal.aborted) {
       throw new ClusterError("unreachable", "the cluster connection is closed");
+    }
     if (transport?.serves(credentials) === true) return transport;
     this.#session.transport = new Transport(credentials);
     void transport?.retire();

@@ -18,6 +18,14 @@ export type ApiStream =
   | { readonly kind: "open"; readonly chunks: AsyncIterable<Buffer> }
   | { readonly kind: "refused"; readonly answer: ApiAnswer };
 
+export interface SendOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** For each attempt. */
+  readonly timeoutMs?: number;
+  /** Checked just before the request is written to the socket. */
+  readonly mayWrite?: (() => boolean) | undefined;
+}
+
 export interface HttpRequest {
   readonly method: string;
   readonly path: string;
@@ -73,7 +81,8 @@ export class Transport {
   }
 
   /** Uses undici's handler interface, which avoids a stream and an AbortSignal for every request. */
-  async send(request: HttpRequest, signal: AbortSignal | undefined): Promise<ApiAnswer> {
+  async send(request: HttpRequest, options: SendOptions): Promise<ApiAnswer> {
+    const { signal, mayWrite, timeoutMs = REQUEST_TIMEOUT_MS } = options;
     signal?.throwIfAborted();
     const server = this.#server;
     return new Promise((resolve, reject) => {
@@ -84,7 +93,7 @@ export class Transport {
       let failure: Error | undefined;
       const timer = setTimeout(
         () => fail(new ClusterError("unreachable", `${server}: the request timed out`)),
-        REQUEST_TIMEOUT_MS,
+        timeoutMs,
       ).unref();
       function cancel(): void {
         fail(new ClusterError("unreachable", `${server}: the request was cancelled`));
@@ -104,6 +113,14 @@ export class Transport {
         onRequestStart(controller) {
           active = controller;
           if (failure !== undefined) controller.abort(failure);
+          else if (mayWrite?.() === false) {
+            fail(
+              new ClusterError(
+                "conflict",
+                `${server}: the write became obsolete before it was sent`,
+              ),
+            );
+          }
         },
         onResponseStart(_, statusCode, headers) {
           status = statusCode;
@@ -112,8 +129,9 @@ export class Transport {
         onResponseData(_, chunk) {
           sizeBytes += chunk.length;
           if (sizeBytes <= ANSWER_BYTES_MAX) chunks.push(chunk);
-          else
+          else {
             fail(new ClusterError("too-large", `${server}: the response is larger than 256 MiB`));
+          }
         },
         onResponseEnd() {
           cleanUp();

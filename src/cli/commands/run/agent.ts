@@ -1,6 +1,7 @@
 import { type LiveRecord, openLiveRecord } from "../../../agent/reconcile/live-view.ts";
 import { runStack } from "../../../agent/reconcile/loop.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { runAsReplica } from "../../../agent/reconcile/replica.ts";
 import { WebhookRouter } from "../../../agent/reconcile/webhooks.ts";
 import { maskCredentials } from "../../../core/base/masking.ts";
 import type { AgentConfig, Listen } from "../../../core/config/agent-config.ts";
@@ -10,7 +11,7 @@ import { reportPaths } from "../../../core/report/plan.ts";
 import { describeRef } from "../../../core/source/ref.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside, RunningEmbedded } from "../../context/outside.ts";
-import { withStacks } from "../../context/stacks.ts";
+import { withAllStacks } from "../../context/stacks.ts";
 import { openProgress, type Progress } from "../../progress/display.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import { tryLines } from "./hints.ts";
@@ -67,25 +68,31 @@ async function runOn(
   tellStart(loaded, outside);
   let hint = embedded === undefined ? "" : hintOf(loaded, { examples, embedded, outside });
   try {
-    await withStacks(loaded, outside, async ({ stack, lease }) => {
-      running.push(stack);
-      const leave = webhooks.add(stack);
-      await runStack(stack, {
-        signal: outside.signal,
-        schedule: outside.schedule,
-        lease,
-
-        onStatus: (next, outcome) => {
-          const other = stack.elector.otherHolder;
-          live.take(stack, outcome);
-          progress.show(next, other);
-          // Whoever only watches, or is off, has nothing to be tried with.
-          if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
-          progress.print(hint);
-          hint = "";
+    await withAllStacks(loaded, outside, async (opened) =>
+      runAsReplica(
+        opened,
+        { signal: outside.signal, webhooks },
+        async ({ stack, lease }, balancer) => {
+          running.push(stack);
+          const leave = webhooks.add(stack);
+          await runStack(stack, {
+            signal: outside.signal,
+            schedule: outside.schedule,
+            lease,
+            balancer,
+            onStatus: (next, outcome) => {
+              const other = stack.elector.otherHolder;
+              live.take(stack, outcome);
+              progress.show(next, other);
+              // Whoever only watches, or is off, has nothing to be tried with.
+              if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
+              progress.print(hint);
+              hint = "";
+            },
+          }).finally(leave);
         },
-      }).finally(leave);
-    });
+      ),
+    );
   } finally {
     await stop();
   }

@@ -27,8 +27,9 @@ export function reassemble(
   const scopeOf = scopeWithin(base.definedScopes, options.scopeOf);
   const before = assembleAlone(edit.before, { ...options, scopeOf });
   const after = before && assembleAlone(edit.after, { ...options, scopeOf });
-  if (before === undefined || after === undefined || outlineOf(before) !== outlineOf(after))
+  if (before === undefined || after === undefined || outlineOf(before) !== outlineOf(after)) {
     return undefined;
+  }
   const manifests = base.manifests.slice();
   for (const manifest of after.manifests) {
     const index = indexOfKey(manifests, objectKey(manifest.id));

@@ -1,8 +1,8 @@
 // Most manifests use a small part of YAML, which can be read line by line at a fraction of the full parser's cost.
 // This reader reports no errors: anything unusual or wrong goes to the full parser.
 
-import type { Json } from "../../object/json.ts";
-import type { YamlDocument } from "./document.ts";
+import type { Json, Step } from "../../object/json.ts";
+import type { TextPlace, YamlDocument } from "./document.ts";
 import { parseYaml } from "./parser.ts";
 import { keyText, parseScalar } from "./scalars.ts";
 
@@ -55,6 +55,7 @@ function readDocument(
   let value: Json;
   try {
     // JSON.parse builds compact objects, whose strings do not keep the file's text in memory.
+    // oxlint-disable-next-line typescript/no-unsafe-assignment -- parsed JSON is Json
     value = JSON.parse(new BlockReader(lines).map(0, 0));
   } catch (error) {
     if (error === UNSUPPORTED) return undefined;
@@ -62,11 +63,11 @@ function readDocument(
   }
   const start = { line: first + 1, column: 1 };
   let full: YamlDocument | undefined;
-  const placeOf: YamlDocument["placeOf"] = (steps) => {
+  function placeOf(steps: readonly Step[]): TextPlace {
     if (steps.length > 0 && full === undefined) [full] = parseYaml(text);
     const { line, column } = full?.placeOf(steps) ?? start;
     return { line: line + linesBefore, column };
-  };
+  }
   return { document: { value, isBroken: false, problems: [], placeOf }, lineCount };
 }
 
@@ -109,8 +110,9 @@ class BlockReader {
   #nested(parentIndent: number, depth: number): string {
     if (depth > DEPTH_MAX) throw UNSUPPORTED;
     const indent = this.#nextIndent();
-    if (indent >= parentIndent && DASH.test(this.#line.slice(indent)))
+    if (indent >= parentIndent && DASH.test(this.#line.slice(indent))) {
       return this.#list(indent, depth);
+    }
     return indent > parentIndent ? this.map(indent, depth) : "null";
   }
 
@@ -202,8 +204,9 @@ function readFlow(text: string, depth: number): [json: string, rest: string] {
   const written = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
   if (written === undefined) throw UNSUPPORTED;
   const rest = text.slice(written.length);
-  if (written.startsWith("'"))
+  if (written.startsWith("'")) {
     return [JSON.stringify(written.slice(1, -1).replaceAll("''", "'")), rest];
+  }
   return [written.startsWith('"') ? written : plainJson(written), rest];
 }
 

@@ -1,0 +1,61 @@
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
+import type { Membership } from "./membership.ts";
+
+/** How long a free Lease is left to the other replicas. Each of them tries twice in this time. */
+const VACANCY_MS_MAX = 12_000;
+/** The pause in hand-overs after the other replicas left a stack without a leader. */
+const BACKOFF_MS = 300_000;
+
+/** Keeps the number of Leases that this replica holds at its share of the stacks. */
+export class StackBalancer {
+  readonly #members: Membership;
+  readonly #stacks: number;
+  readonly #clock: ClockPort;
+  /** Includes Leases that are being acquired, because all stacks ask at the same time. */
+  readonly #held = new Set<string>();
+  readonly #freeSinceMs = new Map<string, number>();
+  #keepsAllUntilMs = 0;
+
+  constructor(members: Membership, stacks: number, clock: ClockPort) {
+    this.#members = members;
+    this.#stacks = stacks;
+    this.#clock = clock;
+  }
+
+  /** `lease.hold`, except that a free Lease beyond the share is left to the other replicas for a while. */
+  async hold(lease: LeasePort, name: string): Promise<LeaseState> {
+    const state = await lease.hold(name, () => this.#reserve(name));
+    if (state.kind === "held") this.#held.add(name);
+    else this.#held.delete(name);
+    if (state.kind === "held" || state.holder !== "") this.#freeSinceMs.delete(name);
+    return state;
+  }
+
+  /** Whether a stack should be handed over now. */
+  get hasSurplus(): boolean {
+    return (
+      this.#held.size > this.#members.shareOf(this.#stacks) &&
+      this.#clock.now() >= this.#keepsAllUntilMs &&
+      this.#members.arePeersReady
+    );
+  }
+
+  /** If this returns true, the Lease no longer counts as held, and the caller must release it. */
+  shed(name: string): boolean {
+    return this.hasSurplus && this.#held.delete(name);
+  }
+
+  #reserve(name: string): boolean {
+    this.#held.delete(name);
+    if (this.#held.size >= this.#members.shareOf(this.#stacks)) {
+      const nowMs = this.#clock.now();
+      const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
+      this.#freeSinceMs.set(name, sinceMs);
+      if (nowMs - sinceMs < VACANCY_MS_MAX) return false;
+      this.#keepsAllUntilMs = nowMs + BACKOFF_MS;
+    }
+    this.#held.add(name);
+    return true;
+  }
+}

@@ -1,0 +1,87 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { TestContext } from "vitest";
+import type { StackStatus } from "../../../src/core/documents/status-document.ts";
+import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { freePorts } from "../../real/free-ports.ts";
+import { admin, takeUser } from "../cluster/real-cluster.ts";
+import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
+import { openWorkplace, type Workplace } from "./workplace.ts";
+
+export interface Replica extends RunningLockstep {
+  /** Its name in the audit log. */
+  readonly user: string;
+  readonly probes: string;
+  status(): Promise<readonly StackStatus[]>;
+}
+
+interface ReplicaSet extends Workplace {
+  start(stacks: readonly JsonObject[], kubeconfig?: string): Promise<Replica>;
+  /** `data.value` of the ConfigMaps in the cluster, by name. */
+  readonly values: () => Promise<Record<string, string>>;
+  edit(name: string): Promise<void>;
+  /** How many stack Leases each holder has, in ascending order. */
+  readonly shares: () => Promise<readonly number[]>;
+}
+
+/** Agent processes that share a namespace and a repository. They are killed when the test ends. */
+export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> {
+  const place = await openWorkplace();
+  const { folder, namespace, agentNamespace } = place;
+  const configMaps = { apiVersion: "v1", kind: "ConfigMap", namespace };
+  context.onTestFinished(async () => place.close());
+  return {
+    ...place,
+    async start(stacks, kubeconfig) {
+      const user = await takeUser();
+      const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+      const config = {
+        cluster: { name: "test", connect: "kubeconfig", kubeconfig: kubeconfig ?? user.kubeconfig },
+        agent: { namespace: agentNamespace, workDir: user.name, page, probes },
+        stacks: stacks.map((stack) => ({ namespace, source: { url: place.repository }, ...stack })),
+      };
+      const file = join(folder, `${user.name}.yaml`);
+      await writeFile(file, JSON.stringify(config));
+      const running = spawnLockstep(["run", "--config", file], {
+        folder,
+        timeoutMs: context.task.timeout,
+      });
+      context.onTestFinished(async () => {
+        running.signal("SIGKILL");
+        await running.ended;
+      });
+      context.onTestFailed(() => {
+        process.stderr.write(
+          `${context.task.name}, ${user.name}:\n${running.said().slice(-2500)}\n`,
+        );
+      });
+      return {
+        ...running,
+        user: user.name,
+        probes: `http://${probes}`,
+        status: async () => (await (await fetch(`http://${page}/status.json`)).json()).stacks,
+      };
+    },
+    async values() {
+      const objects = await admin().list(configMaps, "lockstep.dev/stack");
+      return Object.fromEntries(
+        objects.map((each) => [textAt(each, "metadata", "name"), textAt(each, "data", "value")]),
+      );
+    },
+    async edit(name) {
+      const merge = { data: { value: "edited" } };
+      await admin().patch({ ...configMaps, name }, { merge }, { as: "kubectl-edit" });
+    },
+    async shares() {
+      const leases = await admin().list({
+        apiVersion: "coordination.k8s.io/v1",
+        kind: "Lease",
+        namespace: agentNamespace,
+      });
+      const holders = leases.map((each) => textAt(each, "spec", "holderIdentity")).filter(Boolean);
+      return [...new Set(holders)]
+        .map((holder) => holders.filter((each) => each === holder).length)
+        .toSorted((a, b) => a - b);
+    },
+  };
+}
