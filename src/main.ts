@@ -259,7 +259,7 @@ function sourceOf(
 
 async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = to;
-  const { cluster, lease, findServer } = await connectOnce(to);
+  const { cluster, clusterAs, lease, findServer } = await connectOnce(to);
   const surroundings = surroundingsOf(config, stack, configFolder);
   const commits = chooseCommitter(config, stack, configFolder);
   const setup = makeSetup(config, stack, {
@@ -282,6 +282,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     },
     version,
     sha256,
+    clusterAs,
     openRenderers: (each) =>
       openRenderers(each, surroundingsOf(config, each, configFolder), process.env),
     openSibling: (sibling) =>
@@ -309,6 +310,7 @@ function connect(
 ): NonNullable<typeof connection> {
   const { concurrency, name: manager, namespace } = config.agent;
   return connectKubernetes({
+    host: process,
     credentials: chooseCredentials(config.cluster, {
       configFolder,
       environment: environment.kubeconfig,

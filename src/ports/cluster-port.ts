@@ -2,7 +2,7 @@ import type { Operation } from "fast-json-patch";
 import type { ClusterErrorCode } from "../core/base/errors.ts";
 import type { SeenEdit } from "../core/drift/seen-edits.ts";
 import type { JsonObject } from "../core/object/json.ts";
-import type { ObjectKey, ObjectRef } from "../core/object/object-id.ts";
+import type { ObjectId, ObjectKey, ObjectRef } from "../core/object/object-id.ts";
 import type { Sighting } from "../core/object/sighting.ts";
 import type { Capabilities } from "../core/render/rendered-file.ts";
 import type { KindFacts } from "../core/rollout/reading.ts";
@@ -18,7 +18,7 @@ export interface ServedKind {
   readonly facts: KindFacts;
 }
 
-/** Which objects of one kind. At most one of `labelSelector` and `name` is set. */
+/** Which objects of one kind. */
 export interface Selection {
   readonly apiVersion: string;
   readonly kind: string;
@@ -63,6 +63,8 @@ export interface FollowingState {
   readonly edits?: ReadonlyMap<ObjectKey, readonly SeenEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
+  /** Replaces `resourceVersion` in a state that joins several watches, each of which advances by itself. */
+  readonly resourceVersionAt?: (id: ObjectId) => string;
   /** Grows with each change of `objects` or `kind`. */
   readonly version: number;
   /** Epoch milliseconds of the newest event or list. */
@@ -135,8 +137,15 @@ export interface ClusterPort {
   readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>>;
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
   list(selection: Selection): Promise<readonly JsonObject[]>;
-  /** The kinds that hold objects with these labels: one short list for each kind that is served, in all groups or in one. */
-  findKindsOf(labelSelector: string, group?: string): Promise<KindsOf>;
+  /**
+   * The kinds that hold objects with these labels: one short list for each kind that is served, in all groups or in one.
+   * A kind that may not be listed cluster-wide is listed in `namespaces`.
+   */
+  findKindsOf(
+    labelSelector: string,
+    group?: string,
+    namespaces?: readonly string[],
+  ): Promise<KindsOf>;
   apply(request: ApplyRequest): Promise<ApplyAnswer>;
   /** Creates by POST: of two that do so one gets `conflict`. For what no manifest stands for. */
   create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;

@@ -142,11 +142,16 @@ export class KubernetesCluster implements ClusterPort {
     return items;
   }
 
-  async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
+  async findKindsOf(
+    labelSelector: string,
+    group?: string,
+    namespaces?: readonly string[],
+  ): Promise<KindsOf> {
     return findKindsOf(labelSelector, {
       client: this.#client,
       known: await this.#discovery.all(),
       group,
+      namespaces,
       concurrency: this.#options.concurrency,
     });
   }

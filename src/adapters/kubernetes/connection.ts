@@ -11,6 +11,7 @@ import {
   type Credentials,
   loadCredentials,
 } from "./credentials/credentials.ts";
+import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { HttpClient } from "./http/client.ts";
 import { createInspector } from "./inspector.ts";
 import { KubernetesLease } from "./lease.ts";
@@ -28,6 +29,7 @@ export interface ConnectOptions {
   /** `lockstep/<version>`. */
   readonly userAgent: string;
   readonly concurrency: number;
+  readonly host?: HostProcess;
   readonly log: LogPort;
   readonly clock: ClockPort;
 }
@@ -52,8 +54,11 @@ export function connectKubernetes(options: ConnectOptions): {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
   let isNamed = false;
   const credentials = new CredentialCache(async (signal) => {
-    const loaded = await (options.pins?.load(options.credentials, { log, signal }) ??
-      loadCredentials(options.credentials, { log, signal }));
+    const loaded = await (options.pins?.load(options.credentials, {
+      log,
+      signal,
+      host: options.host,
+    }) ?? loadCredentials(options.credentials, { log, signal, host: options.host }));
     // A kubeconfig may lead to another cluster than a person thinks.
     if (!isNamed) log.info(`using the API server at ${loaded.server}`);
     isNamed = true;

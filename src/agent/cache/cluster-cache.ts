@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
 import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
@@ -19,6 +20,7 @@ import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
 import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
 import type { Following } from "../../ports/cluster-port.ts";
+import { isForbidden } from "../access/fallback-watch.ts";
 import { put, reuse, toggle } from "../runtime/collections.ts";
 import {
   isMemberSelection,
@@ -79,6 +81,8 @@ interface ObserveOptions {
 export class ClusterCache {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
+  /** With the agent's identity. They are kept apart so that no manifest can read through them. */
+  readonly #ownWatches: Watches;
   readonly #setup: StackSetup;
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
@@ -107,6 +111,7 @@ export class ClusterCache {
     this.#state = state;
     this.#queue = queue;
     this.watches = new Watches(setup.ports, queue);
+    this.#ownWatches = new Watches({ ...setup.ports, cluster: setup.ports.ownCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches);
     this.#references = new References(setup, this.watches);
@@ -132,7 +137,7 @@ export class ClusterCache {
   async observe(desired: Desired, options: ObserveOptions): Promise<Observed> {
     const index = this.#indexOf(desired);
     await this.#watch(index, options);
-    const stateWatch = this.watches.stateOf(namedSelection(this.#state.ref));
+    const stateWatch = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
     const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
     if (state !== undefined) this.#state.noticeUpdate(state);
     else if (stateWatch !== undefined) this.#state.noticeAbsence(stateWatch);
@@ -140,7 +145,7 @@ export class ClusterCache {
     const keys =
       index.references.length === 0
         ? undefined
-        : await this.#digestKeys.read(this.watches, options.mayWrite);
+        : await this.#digestKeys.read(this.#ownWatches, options.mayWrite);
     // Nothing below waits, so all parts show the same moment.
     const changed = this.#refresh(index);
     if (changed.size > 0 || this.#version === 0) this.#version += 1;
@@ -156,6 +161,26 @@ export class ClusterCache {
       ...this.kinds.findUnlisted(),
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
     };
+  }
+
+  /** Forbidden watches without which drift, health or a suspension would go unnoticed. */
+  findErrors(): readonly RefusalStatus[] {
+    const errors = this.#setup.ports.cluster.findErrors();
+    const state = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
+    if (state === undefined || !isForbidden(state)) return errors;
+    return [
+      ...errors,
+      { id: objectKey(this.#state.ref.id), code: "forbidden", message: state.reason },
+    ];
+  }
+
+  relist(): void {
+    for (const watch of [...this.watches.all, ...this.#ownWatches.all]) watch.relist();
+  }
+
+  close(): void {
+    this.watches.set([]);
+    this.#ownWatches.set([]);
   }
 
   noteWritten(key: ObjectKey, object: JsonObject): void {
@@ -231,6 +256,7 @@ export class ClusterCache {
     const index = isSame ? before.index : indexRevision(desired, this.#setup);
     this.#revision = { desired, index };
     if (!isSame) {
+      this.#setup.ports.cluster.setDesired(index.refs.values());
       this.#references.select(index);
       this.#needsResync = true;
     }
@@ -238,6 +264,7 @@ export class ClusterCache {
   }
 
   async #watch(index: RevisionIndex, { unknownKinds, unmanaged }: ObserveOptions): Promise<void> {
+    this.#setup.ports.cluster.setRecorded((await this.#state.read()).content.scope.namespaces);
     const members = await this.kinds.select(index, unknownKinds);
     const targets: ObjectRef[] = [];
     for (const id of index.outerTargets) {
@@ -253,14 +280,18 @@ export class ClusterCache {
     const refs = [...named.values()];
     this.watches.set([
       ...members,
-      ...[this.#state.ref, ...refs].slice(0, NAMED_MAX).map(namedSelection),
+      ...refs.slice(0, NAMED_MAX).map(namedSelection),
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelections(bodyOfRef(ref))),
       ...(await this.#autoscalers.select(index)),
       ...this.#references.selections,
+    ]);
+    this.#ownWatches.set([
+      namedSelection(this.#state.ref),
       ...(index.references.length === 0 ? [] : [this.#digestKeys.selection]),
     ]);
-    await this.watches.waitForInitialLists();
+    await Promise.all([this.watches.waitForInitialLists(), this.#ownWatches.waitForInitialLists()]);
+    this.#ownWatches.takeResync();
     await this.#readFacts([...members, ...targets.map(namedSelection)]);
   }
 

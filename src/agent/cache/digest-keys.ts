@@ -56,7 +56,7 @@ export class DigestKeys {
   }
 
   async #create(): Promise<JsonObject> {
-    const { cluster, contentKeys } = this.#ports;
+    const { ownCluster: cluster, contentKeys } = this.#ports;
     const ref = this.#ref;
     const seen = await cluster.read(ref);
     if (seen.kind === "present") return seen.object;

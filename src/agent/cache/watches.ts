@@ -1,5 +1,10 @@
 import { groupOf, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Following, FollowingState, Selection } from "../../ports/cluster-port.ts";
+import type {
+  ClusterPort,
+  Following,
+  FollowingState,
+  Selection,
+} from "../../ports/cluster-port.ts";
 import { Index } from "../runtime/collections.ts";
 import { kindKeyOf, scopeOfKey, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -10,9 +15,13 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 /** How long a pass waits for the initial list of a new watch before it treats the objects as unreadable. */
 const INITIAL_LIST_WAIT_MS = 20_000;
 
+interface Ports extends Pick<StackPorts, "clock"> {
+  readonly cluster: ClusterPort;
+}
+
 /** The watches of one stack. Their events enqueue object keys. */
 export class Watches {
-  readonly #ports: Pick<StackPorts, "cluster" | "clock">;
+  readonly #ports: Ports;
   readonly #queue: WorkQueue;
   readonly #watches = new Map<string, Following>();
   /** By `scopeText`. */
@@ -20,7 +29,7 @@ export class Watches {
   readonly #listed = new Trigger();
   #needsResync = false;
 
-  constructor(ports: Pick<StackPorts, "cluster" | "clock">, queue: WorkQueue) {
+  constructor(ports: Ports, queue: WorkQueue) {
     this.#ports = ports;
     this.#queue = queue;
   }

@@ -18,7 +18,7 @@ export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus 
     namespace,
     name: stackObjectName(rules.name),
   };
-  const lease = await ports.cluster.read({ id, apiVersion: "coordination.k8s.io/v1" });
+  const lease = await ports.ownCluster.read({ id, apiVersion: "coordination.k8s.io/v1" });
   const parent = stack.state.current?.live;
   const { manager } = rules;
   return { ...status, watch: assessWatch({ lease, parent, manager, nowMs: ports.clock.now() }) };

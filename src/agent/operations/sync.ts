@@ -10,6 +10,9 @@ import { pause } from "../runtime/timers.ts";
 /** How often a running holder's status is looked at while we wait for it, in milliseconds. */
 const HOLDER_POLL_MS = 1_000;
 
+/** The time that a Lease request gets even if the timeout has almost passed. */
+const ACQUIRE_MS_MIN = 5_000;
+
 interface SyncOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
@@ -85,7 +88,7 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    const state = await stack.elector.acquire(options.lease);
+    const state = await acquireBefore(deadlineMs, stack, options.lease);
     if (state.kind === "held") return undefined;
     if (holder === "") await beginToWait(stack, state.holder);
     if (holder === "") firstExpiryMs = state.expiresAtMs;
@@ -98,6 +101,22 @@ async function waitForHolder(
     "conflict",
     `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; check its log, or stop it`,
   );
+}
+
+/** The first request may wait for a credential plugin, or for a server that asked for a long delay. */
+async function acquireBefore(
+  deadlineMs: number,
+  stack: Reconciler,
+  lease: LeasePort,
+): ReturnType<LeasePort["hold"]> {
+  const { clock } = stack.setup.ports;
+  const message = `stack ${stack.setup.config.name}: timed out waiting for the API server or the credential plugin`;
+  return new Promise((resolve, reject) => {
+    const stopTimer = clock.after(Math.max(deadlineMs - clock.now(), ACQUIRE_MS_MIN), () =>
+      reject(new ClusterError("unreachable", message)),
+    );
+    stack.elector.acquire(lease).finally(stopTimer).then(resolve, reject);
+  });
 }
 
 /** A holder that was killed left a status, too: only one that renewed its Lease since (`isAlive`) still looks after it. */

@@ -108,7 +108,7 @@ export class Reconciler {
       log,
       onReset() {
         state.invalidate();
-        for (const watch of cache.watches.all) watch.relist();
+        cache.relist();
         queue.requestPass();
       },
       onChange(change) {
@@ -145,6 +145,7 @@ export class Reconciler {
   get hasFinished(): boolean {
     const { errors, source, status } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
+    if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
     return (
@@ -227,7 +228,7 @@ export class Reconciler {
 
   async close(): Promise<void> {
     const { config, ports } = this.setup;
-    this.cache.watches.set([]);
+    this.cache.close();
     this.source.inputs.close();
     this.#registry.delete(config.name);
     await this.flush();

@@ -22,7 +22,7 @@ interface Parts {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "suspension">;
   readonly errors: Pick<StackErrors, "list">;
-  readonly cache: Pick<ClusterCache, "kinds">;
+  readonly cache: Pick<ClusterCache, "kinds" | "findErrors">;
   readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
 }
@@ -80,10 +80,11 @@ export class StatusTracker {
         ...(source.active?.lints ?? []),
         ...explainUnlistable(look.unlistable.keys()),
         ...stale,
+        ...setup.ports.cluster.findLints(),
       ],
       leftOut: source.active?.leftOut ?? [],
       suspension: state.suspension,
-      refusals: errors.list(),
+      refusals: [...errors.list(), ...cache.findErrors()],
       pullRequest: proposal.pullRequest,
       declined: describeDeclined(proposal.book, { offerMs: setup.offerRules.offerMs, timeText }),
       fights: describeFights(planning.memory.fights, {

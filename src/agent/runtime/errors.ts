@@ -1,3 +1,4 @@
+import { withMissingRule } from "../../core/access/denial.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -15,7 +16,11 @@ export class StackErrors {
   }
 
   /** Logs the error unless it is the current one. @returns whether it is new. */
-  set(service: Service, { code, message }: Pick<RefusalStatus, "code" | "message">): boolean {
+  set(
+    service: Service,
+    { code, message: cause }: Pick<RefusalStatus, "code" | "message">,
+  ): boolean {
+    const message = withMissingRule(cause);
     const isNew = this.#errors.get(service)?.message !== message;
     if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
     this.#errors.set(service, { id: "", code, message });

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { compareText } from "../../core/base/text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
-import { resourceVersionOf } from "../../core/object/live-object.ts";
+import { idOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import { groupOf, kindKey, type ObjectKey, type ObjectRef } from "../../core/object/object-id.ts";
 import type { FollowingState, Selection } from "../../ports/cluster-port.ts";
 
@@ -57,7 +57,10 @@ export function scopeOfKey(key: ObjectKey): { readonly kind: string; readonly na
 export function hasCaughtUp(state: FollowingState, object: JsonObject): boolean {
   return (
     state.kind === "synced" &&
-    compareVersions(state.resourceVersion, resourceVersionOf(object)) >= 0
+    compareVersions(
+      state.resourceVersionAt?.(idOf(object)) ?? state.resourceVersion,
+      resourceVersionOf(object),
+    ) >= 0
   );
 }
 

@@ -1,3 +1,4 @@
+import { AccessPolicy, mayOverlap } from "../../core/access/policy.ts";
 import type { Digest } from "../../core/base/digest.ts";
 import type {
   AgentConfig,
@@ -24,9 +25,13 @@ import type { MetricsPort } from "../../ports/metrics-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { ScopedCluster } from "../access/scoped-cluster.ts";
 
 export interface StackPorts {
-  readonly cluster: ClusterPort;
+  /** With the stack's identity and limits. Everything that Git can name goes through it. */
+  readonly cluster: ScopedCluster;
+  /** With the agent's identity, for its own state only. */
+  readonly ownCluster: ClusterPort;
   readonly source: SourcePort;
   readonly ledger: LedgerPort;
   readonly external: ExternalPort;
@@ -46,7 +51,11 @@ export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "ear
 }
 
 /** What does not change while a stack runs. */
-export interface StackSetup extends Omit<SetupOutside, "sha256"> {
+export interface StackSetup extends Omit<SetupOutside, "sha256" | "ports" | "clusterAs"> {
+  readonly ports: StackPorts;
+  readonly policy: AccessPolicy;
+  /** The cluster with the identity and limits of any stack. */
+  readonly clusterFor: (stack: StackConfig) => ScopedCluster;
   readonly config: StackConfig;
   readonly rules: StackRules;
   readonly clusterName: string;
@@ -64,7 +73,8 @@ export interface StackSetup extends Omit<SetupOutside, "sha256"> {
 }
 
 interface SetupOutside {
-  readonly ports: StackPorts;
+  readonly ports: Omit<StackPorts, "cluster" | "ownCluster"> & { readonly cluster: ClusterPort };
+  readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
@@ -93,8 +103,21 @@ export function makeSetup(
 ): StackSetup {
   const parent = parentId(stack.name, config.agent.namespace);
   const earlierParents = stack.renamedFrom.map((name) => parentId(name, config.agent.namespace));
+  function clusterFor(each: StackConfig): ScopedCluster {
+    const cluster =
+      each.serviceAccount === undefined
+        ? outside.ports.cluster
+        : outside.clusterAs(each.serviceAccount);
+    // An ApplySet's inventory leaves out the namespace of its parent.
+    return new ScopedCluster(cluster, new AccessPolicy(config, each), [
+      each.namespace,
+      parent.namespace,
+    ]);
+  }
   return {
     config: stack,
+    policy: new AccessPolicy(config, stack),
+    clusterFor,
     rules: {
       name: stack.name,
       applySetId: applySetId(parent, outside.sha256),
@@ -120,7 +143,9 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    siblings: describeStacks(config, outside.sha256).filter(({ name }) => name !== stack.name),
+    siblings: describeStacks(config, outside.sha256).filter(
+      (other) => other.name !== stack.name && mayOverlap(stack, other.config),
+    ),
     openSibling: outside.openSibling,
     openRenderers: outside.openRenderers,
     offerRules: {
@@ -134,7 +159,7 @@ export function makeSetup(
     parent,
     earlierParents,
     setOf: (name) => applySetId(parentId(name, config.agent.namespace), outside.sha256),
-    ports: outside.ports,
+    ports: { ...outside.ports, cluster: clusterFor(stack), ownCluster: outside.ports.cluster },
     renderers: outside.openRenderers(stack),
   };
 }

@@ -57,7 +57,8 @@ export class ClosedSibling {
   }
 
   async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
-    const { cluster, clock } = this.#setup.ports;
+    const { clock } = this.#setup.ports;
+    const cluster = this.#setup.clusterFor(this.#sibling.config);
     const variables = await new VariableSources(this.#sibling.config, cluster).read();
     const options = describeCheckOut(
       { ...this.#sibling, renderers: this.#renderers },

@@ -1,3 +1,4 @@
+import { maySee } from "../../core/access/policy.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
 import type { Sibling } from "../../core/plan/model/look.ts";
@@ -7,6 +8,7 @@ import type { CheckedOut } from "../source/checkout.ts";
 import { ClosedSibling } from "./closed-sibling.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 
+const NO_MANIFESTS: Sibling["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
 /** One stack's knowledge of the other stacks in the configuration. */
@@ -49,14 +51,18 @@ export class Siblings {
       checkout !== undefined &&
       (open === undefined || isAtTip(open)) &&
       !hasGuessedKeys(checkout, orphans);
+    // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
+    const isVisible = maySee(this.#setup.config, config);
     return {
       name,
       applySetId,
       earlierSets,
       associations: config.associations,
-      manifests: checkout?.desired.manifests ?? [],
+      manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       keys: isKnown ? this.#registry.keysOf(checkout.desired) : undefined,
-      ...(open === undefined ? { readings: NONE, waiting: NONE } : this.#describeLive(name, open)),
+      ...(open === undefined || !isVisible
+        ? { readings: NONE, waiting: NONE }
+        : this.#describeLive(name, open)),
     };
   }
 

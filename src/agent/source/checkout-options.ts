@@ -8,7 +8,12 @@ import { type CheckOutOptions, type GroupKind, kindsOf } from "./checkout.ts";
 
 /** How a commit of a stack is read, whether or not the stack runs in this process. */
 export function describeCheckOut(
-  { config, parent, renderers }: Pick<StackSetup, "config" | "parent" | "renderers">,
+  {
+    config,
+    parent,
+    renderers,
+    policy,
+  }: Pick<StackSetup, "config" | "parent" | "renderers"> & Pick<CheckOutOptions, "policy">,
   {
     cluster,
     ...read
@@ -27,6 +32,7 @@ export function describeCheckOut(
     associations: config.associations,
     versionPaths: compileHealth(config.health).versionPaths,
     templates: compileTemplates(config.secrets),
+    policy,
     ownObjects: new Set([objectKey(parent)]),
     findScopes: async (written) => findScopes(cluster, kindsOf(written)),
   };

@@ -1,3 +1,4 @@
+import type { AccessPolicy } from "../../core/access/policy.ts";
 import type { Parsed, Problem } from "../../core/base/problem.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import type { Digests } from "../../core/inputs/render-digest.ts";
@@ -14,6 +15,8 @@ import type { BuildOptions } from "../render/desired-state.ts";
 const PROBLEMS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
+  /** Earlier commits are not checked, because they may predate it. */
+  readonly policy?: AccessPolicy | undefined;
   /** Or why they cannot be read. */
   readonly variables?: Parsed<Variables | undefined>;
   /** Absent when the result will not be applied. */
@@ -66,10 +69,13 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const secrets = secretsOf(content, variables);
   options.onSecrets?.(secrets);
   const mask = new SecretValues(secrets);
-  if (!assembly.ok || isPartial) {
+  const denied = assembly.ok
+    ? (options.policy?.checkManifests(assembly.value.manifests) ?? [])
+    : [];
+  if (!assembly.ok || isPartial || denied.length > 0) {
     const problems = [
       ...content.problems,
-      ...(assembly.ok ? [] : assembly.problems),
+      ...(assembly.ok ? denied : assembly.problems),
       ...[...graph.refused.values()].flat(),
     ].slice(0, PROBLEMS_MAX);
     return mask.maskMessages({ ok: false, problems, leftOut, retryAtMs });

@@ -57,7 +57,11 @@ export interface HistorySetup {
   readonly config: { readonly name: string };
   readonly parent: ObjectId;
   readonly earlierParents: readonly ObjectId[];
-  readonly ports: { readonly cluster: ClusterPort; readonly contentKeys: ContentKeysPort };
+  readonly ports: {
+    readonly cluster: ClusterPort;
+    readonly ownCluster: ClusterPort;
+    readonly contentKeys: ContentKeysPort;
+  };
 }
 
 /** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
@@ -77,7 +81,7 @@ export class InputHistory {
   async read(): Promise<readonly Inputs[]> {
     const { parent, earlierParents, ports } = this.#setup;
     const id = inputsSecretId(parent);
-    const own = await ports.cluster.read({ id, apiVersion: "v1" });
+    const own = await ports.ownCluster.read({ id, apiVersion: "v1" });
     this.#secret = own.kind === "present" ? own.object : undefined;
     this.#unusable = undefined;
     if (own.kind === "unreadable") {
@@ -87,7 +91,7 @@ export class InputHistory {
       );
     } else if (this.#secret === undefined) {
       const refs = earlierParents.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
-      for (const earlier of (await ports.cluster.readMany(refs)).values()) {
+      for (const earlier of (await ports.ownCluster.readMany(refs)).values()) {
         if (earlier.kind === "present" && isInputsSecret(earlier.object)) {
           this.#load(earlier.object);
         }
@@ -136,7 +140,7 @@ export class InputHistory {
     const {
       config,
       parent,
-      ports: { cluster },
+      ports: { ownCluster: cluster },
     } = this.#setup;
     const ref = { id: inputsSecretId(parent), apiVersion: "v1" };
     const metadata = {

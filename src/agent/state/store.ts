@@ -173,7 +173,7 @@ export class StateStore {
   async deleteEarlier(mayWrite: () => boolean): Promise<void> {
     for (const live of await this.#readEarlier()) {
       if (!this.allowsWrites || !mayWrite()) return;
-      await this.#setup.ports.cluster.delete({
+      await this.#setup.ports.ownCluster.delete({
         ref: { id: idOf(live), apiVersion: "v1" },
         uid: uidOf(live),
         resourceVersion: resourceVersionOf(live),
@@ -193,17 +193,18 @@ export class StateStore {
     });
     try {
       const guarded = live === undefined ? body : guardBody(body, live);
-      return (await ports.cluster.apply({ ref: this.ref, body: guarded, isDryRun: false })).object;
+      return (await ports.ownCluster.apply({ ref: this.ref, body: guarded, isDryRun: false }))
+        .object;
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-      await createAgentNamespace(ports.cluster, parent.namespace);
+      await createAgentNamespace(ports.ownCluster, parent.namespace);
       return undefined;
     }
   }
 
   async #fetch(): Promise<SeenParent> {
-    const seen = await this.#setup.ports.cluster.read(this.ref);
+    const seen = await this.#setup.ports.ownCluster.read(this.ref);
     const name = objectKey(this.ref.id);
     if (seen.kind === "unreadable") {
       throw new ClusterError(
@@ -239,7 +240,7 @@ export class StateStore {
 
   async #readEarlier(): Promise<readonly JsonObject[]> {
     const { earlierParents, ports, rules } = this.#setup;
-    const seen = await ports.cluster.readMany(
+    const seen = await ports.ownCluster.readMany(
       earlierParents.map((id) => ({ id, apiVersion: "v1" })),
     );
     return [...seen.values()].flatMap((each) =>

@@ -51,7 +51,7 @@ export async function syncStacks(
 
 /** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */
 async function isNewAndUnreachable({ setup, source, errors }: Reconciler): Promise<boolean> {
-  const state = await setup.ports.cluster.read({ id: setup.parent, apiVersion: "v1" });
+  const state = await setup.ports.ownCluster.read({ id: setup.parent, apiVersion: "v1" });
   if (state.kind !== "absent") return false;
   await source.fetch();
   return errors.has("source");

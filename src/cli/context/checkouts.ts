@@ -2,6 +2,7 @@ import { openSourceCache } from "../../agent/render/source-cache.ts";
 import type { CheckOutOptions } from "../../agent/source/checkout.ts";
 import { type CheckOut, checkOut } from "../../agent/source/checkout.ts";
 import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
+import { AccessPolicy } from "../../core/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { kindKey } from "../../core/object/object-id.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
@@ -73,6 +74,7 @@ async function checkOutTip(
       associations: stack.associations,
       versionPaths: compileHealth(stack.health).versionPaths,
       templates: compileTemplates(stack.secrets),
+      policy: new AccessPolicy(config, stack),
       ownObjects: new Set(),
     });
   } finally {

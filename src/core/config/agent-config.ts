@@ -73,6 +73,12 @@ export interface StackConfig {
   readonly namespace: string;
   /** node-cron expression: look at least this often. */
   readonly schedule: string;
+  /** Impersonated in every request for the stack's objects. */
+  readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
+  /** An empty list allows everything. */
+  readonly allow?:
+    | { readonly namespaces: readonly string[]; readonly kinds: readonly string[] }
+    | undefined;
   readonly mode: Mode;
   /** Of single kinds (`Deployment.apps`), each there once. */
   readonly modes: readonly { readonly kind: string; readonly mode: Mode }[];

@@ -7,6 +7,8 @@ import type { Verdict } from "./verdict.ts";
 export interface Party {
   readonly id: ObjectId;
   readonly sighting: "present" | "absent" | "unreadable" | "not-served";
+  /** The missing permission, if that is why it is unreadable. */
+  readonly denial?: string;
   /** Present exactly when `sighting` is `present`. */
   readonly reading: RolloutReading | undefined;
   /**

@@ -1,3 +1,4 @@
+import { isDenial } from "../access/denial.ts";
 import { memoize } from "../base/memoize.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart } from "../documents/status-predicates.ts";
@@ -85,6 +86,7 @@ function isStuck(object: ObjectStatus, blocker: BlockerStatus, others: Others): 
   const isComing =
     blocker.reason === "NotServed" && blocker.to !== object.id && others.isReady(blocker.to);
   if (isComing) return false;
+  if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (isOwn && STUCK_REASONS.has(blocker.reason)) || others.isResting(blocker.to);
 }

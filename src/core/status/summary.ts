@@ -1,3 +1,4 @@
+import { isDenial, withMissingRule } from "../access/denial.ts";
 import { groupBy } from "../base/group-by.ts";
 import type { Problem } from "../base/problem.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
@@ -122,7 +123,9 @@ function summarizeStack(
   const present = [...drift, ...findUnjudged(record)];
   const standing = findStanding(record.previous.drift, present, record.fights);
   const refused = record.plan.active.flatMap((each) => refusalOf(each, record));
-  const refusals = [...record.refusals, ...refused].map(maskMessage);
+  const refusals = withDenials([...record.refusals, ...refused], record.plan.active).map(
+    maskMessage,
+  );
   const status: StackStatus = {
     name: record.previous.name,
     revision: record.plan.revision,
@@ -302,6 +305,23 @@ function actionOf(
 function actionOfContested({ isPreview, suspension }: PassRecord): PlannedDrift["action"] {
   if (suspension === undefined) return "contested";
   return isPreview === true ? "reverted" : "open";
+}
+
+/** A missing permission is an error that names the rule. It is reported once, however many objects it holds. */
+function withDenials(
+  refusals: readonly RefusalStatus[],
+  plans: readonly ObjectPlan[],
+): readonly RefusalStatus[] {
+  const all = [...refusals];
+  const reported = new Set(all.map(({ message }) => message));
+  for (const { ref, blockers } of plans) {
+    for (const { reason, have: message } of blockers) {
+      if (reason !== "Unreadable" || reported.has(message) || !isDenial(message)) continue;
+      reported.add(message);
+      all.push({ id: objectKey(ref.id), code: "forbidden", message });
+    }
+  }
+  return all.map((each) => ({ ...each, message: withMissingRule(each.message) }));
 }
 
 function refusalOf(plan: ObjectPlan, record: PassRecord): RefusalStatus[] {

@@ -35,7 +35,7 @@ async function letSkyGo(
   deed: () => Promise<unknown>,
 ): Promise<ReleasedObject> {
   let isDone = false;
-  const cluster = interpose(stack.stack.setup.ports.cluster, {
+  const cluster = interpose(stack.stack.setup.ports.ownCluster, {
     [point]: async () => {
       if (isDone) return;
       isDone = true;
@@ -138,7 +138,7 @@ describeReal("A second writer between two requests of a release", () => {
     const { stack, target } = await openSky();
     const before = await admin().get(target);
     let count = 0;
-    const cluster = interpose(stack.stack.setup.ports.cluster, {
+    const cluster = interpose(stack.stack.setup.ports.ownCluster, {
       beforePatch: async () => {
         count += 1;
         await admin().patch(target, { merge: { data: { count: String(count) } } }, { as: "anna" });
@@ -214,7 +214,7 @@ describeReal("What a stack leaves in the agent's namespace", () => {
     const lease = { apiVersion, kind: "Lease", namespace, name: `lockstep-${name}` };
     await admin().patch(lease, { merge: { spec: { holderIdentity: "replica-2" } } });
     let isDone = false;
-    const cluster = interpose(stack.stack.setup.ports.cluster, {
+    const cluster = interpose(stack.stack.setup.ports.ownCluster, {
       beforeDelete: async () => {
         if (isDone) return;
         isDone = true;

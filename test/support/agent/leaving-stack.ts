@@ -1,3 +1,4 @@
+import { ScopedCluster } from "../../../src/agent/access/scoped-cluster.ts";
 import type { LeavingStack } from "../../../src/agent/operations/release/state.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { TestStack } from "../stack/test-stack.ts";
@@ -5,7 +6,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 /** A stack as `lockstep release` lets it go; `cluster` stands in for its connection. */
 export function leavingStack(
   { stack: { setup }, lease }: TestStack,
-  cluster: ClusterPort = setup.ports.cluster,
+  cluster: ClusterPort = setup.ports.ownCluster,
 ): LeavingStack {
   const { config, parent, rules } = setup;
   return {
@@ -16,6 +17,11 @@ export function leavingStack(
     earlierNames: config.renamedFrom,
     manager: rules.manager,
     renamedFrom: rules.renamedFrom,
-    ports: { cluster, lease, clock: setup.ports.clock },
+    ports: {
+      cluster: new ScopedCluster(cluster, setup.policy, []),
+      ownCluster: cluster,
+      lease,
+      clock: setup.ports.clock,
+    },
   };
 }

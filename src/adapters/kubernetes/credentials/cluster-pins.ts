@@ -11,7 +11,7 @@ export class ClusterPins {
 
   /** @throws {ClusterError} `no-cluster` when the context now names another server. */
   async load(source: CredentialSource, options?: PluginOptions): Promise<Credentials> {
-    if (source.kind === "in-cluster") return await loadCredentials(source);
+    if (source.kind === "in-cluster") return await loadCredentials(source, options);
     const key = JSON.stringify([source.files, source.context]);
     const context = this.#pins.get(key)?.context ?? source.context;
     const loaded = await loadCredentials({ ...source, context }, options);

@@ -7,7 +7,9 @@ import {
   type User,
 } from "@kubernetes/client-node/dist/config_types.js";
 import { ClusterError } from "../../../core/base/errors.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { bypassesProxy } from "../../http/proxy.ts";
 import { type IssuedCredential, type PluginOptions, runExecPlugin } from "./exec-plugin.ts";
 import {
   type KubeContext,
@@ -62,9 +64,10 @@ export async function loadCredentials(
   source: CredentialSource,
   options: PluginOptions = {},
 ): Promise<Credentials> {
+  const env = options.host?.env ?? {};
   const context =
     source.kind === "in-cluster"
-      ? await readPodContext()
+      ? await readPodContext(env)
       : await readContext(source.files, source.context);
   const cluster = parseCluster(context);
   const { user } = context;
@@ -75,7 +78,9 @@ export async function loadCredentials(
     namespace: context.namespace,
     tls: {},
     headers: { ...bearer(token), ...impersonation(user.fields) },
-    proxyUrl: textAt(context.cluster.fields, "proxy-url") || undefined,
+    proxyUrl:
+      textAt(context.cluster.fields, "proxy-url") ||
+      proxyFromEnvironment(new URL(cluster.server), env),
   };
   // `kubectl proxy` serves plain HTTP, and authenticates on our behalf.
   if (cluster.server.startsWith("http:")) return plain;
@@ -98,6 +103,15 @@ export async function loadCredentials(
       ...(cluster.skipTLSVerify ? { rejectUnauthorized: false } : {}),
     },
   };
+}
+
+/** As in client-go, the server's scheme selects the variable, and loopback is never proxied. */
+function proxyFromEnvironment(server: URL, env: Readonly<NodeJS.ProcessEnv>): string | undefined {
+  const [proxy, noProxy = ""] = [
+    server.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY",
+    "NO_PROXY",
+  ].map((name) => env[name] || env[name.toLowerCase()]);
+  return isLoopback(server.hostname) || bypassesProxy(server, noProxy) ? undefined : proxy;
 }
 
 function parseCluster({ cluster: { fields }, where }: KubeContext): Cluster {

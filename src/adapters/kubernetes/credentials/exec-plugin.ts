@@ -12,7 +12,14 @@ import {
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 
+/** What credentials take from this process. */
+export interface HostProcess {
+  readonly env: Readonly<NodeJS.ProcessEnv>;
+  readonly stderr: NodeJS.WritableStream;
+}
+
 export interface PluginOptions {
+  readonly host?: HostProcess | undefined;
   /** Receives the stderr of a plugin that has no terminal. */
   readonly log?: LogPort;
   readonly signal?: AbortSignal;
@@ -52,7 +59,7 @@ export async function runExecPlugin(
     interactive: isInteractive,
     cluster: exec["provideClusterInfo"] === true ? clusterInfo(cluster.fields, ca) : undefined,
   };
-  const env = { ...process.env };
+  const env = { ...options.host?.env };
   for (const entry of listAt(exec, "env"))
     env[textAt(entry, "name") ?? ""] = textAt(entry, "value") ?? "";
   env["KUBERNETES_EXEC_INFO"] = JSON.stringify({
@@ -106,7 +113,7 @@ async function run(
   const chunks: Buffer[] = [];
   let firstLine = "";
   child.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
-  if (isInteractive) child.stderr.pipe(process.stderr);
+  if (isInteractive) child.stderr.on("data", (chunk: Buffer) => options.host?.stderr.write(chunk));
   createInterface(child.stderr).on("line", (line) => {
     firstLine ||= line.trim().slice(0, 400);
     if (!isInteractive && line.trim() !== "") log?.warn(`${command}: ${line}`);

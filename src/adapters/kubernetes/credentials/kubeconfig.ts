@@ -73,12 +73,12 @@ export async function readContext(
 }
 
 /** The context of the pod's service account. */
-export async function readPodContext(): Promise<KubeContext> {
+export async function readPodContext(env: Readonly<NodeJS.ProcessEnv>): Promise<KubeContext> {
   const {
     KUBERNETES_SERVICE_HOST: host = "",
     KUBERNETES_SERVICE_PORT: port = "",
     LOCKSTEP_SERVICE_ACCOUNT_DIR: folder = SERVICE_ACCOUNT_FOLDER,
-  } = process.env;
+  } = env;
   if (host === "" || port === "") {
     throw new ClusterError(
       "no-cluster",

@@ -1,7 +1,6 @@
 import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { isLoopback } from "../../../core/config/values/network.ts";
 import { isJsonObject, type JsonObject } from "../../../core/object/json.ts";
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
@@ -64,7 +63,7 @@ export class Transport {
         timeout: CONNECT_TIMEOUT_MS,
       };
       const options = { connect, keepAliveTimeout: KEEP_ALIVE_MS };
-      const proxy = proxyUrl === undefined ? proxyFromEnvironment(url) : { proxy: proxyUrl };
+      const proxy = { proxy: proxyUrl };
       this.#requests = openPool(url, proxy, options);
       this.#watches = openPool(url, proxy, options);
     } catch (error) {
@@ -193,15 +192,6 @@ export class Transport {
 
 function connectionKey({ server, tls, proxyUrl }: Credentials): string {
   return JSON.stringify([server, tls, proxyUrl]);
-}
-
-/** As in client-go, the server's scheme selects the variable, and loopback is never proxied. */
-function proxyFromEnvironment({ hostname, protocol }: URL): Parameters<typeof openPool>[1] {
-  if (isLoopback(hostname)) return {};
-  const [proxy, noProxy] = [protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY", "NO_PROXY"].map(
-    (name) => process.env[name] || process.env[name.toLowerCase()],
-  );
-  return { proxy, noProxy };
 }
 
 /** The body of a watch; a connection that breaks under it is an outage like any other. */

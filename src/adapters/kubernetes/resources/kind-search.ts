@@ -18,6 +18,8 @@ interface Among {
   readonly known: AllKinds;
   /** Only that one. */
   readonly group?: string | undefined;
+  /** Where to look for a kind that may not be listed cluster-wide. */
+  readonly namespaces?: readonly string[] | undefined;
   readonly concurrency: number;
 }
 
@@ -29,7 +31,7 @@ interface Among {
  */
 export async function findKindsOf(
   labelSelector: string,
-  { client, known, group, concurrency }: Among,
+  { client, known, group, namespaces = [], concurrency }: Among,
 ): Promise<KindsOf> {
   function isMeant(each: string): boolean {
     return group === undefined || each === group;
@@ -38,7 +40,7 @@ export async function findKindsOf(
   const query = new URLSearchParams({ labelSelector, limit: "1" }).toString();
   const limit = pLimit(concurrency);
   const answers = await Promise.all(
-    kinds.map(async (kind) => limit(async () => askKind(client, kind, query))),
+    kinds.map(async (kind) => limit(async () => searchKind(client, kind, query, namespaces))),
   );
   function answered(wanted: KindAnswer): readonly string[] {
     return kinds
@@ -59,12 +61,29 @@ function allKindsOf(group: string): string {
 
 type KindAnswer = "some" | "none" | "unknown" | "unanswered";
 
+async function searchKind(
+  client: HttpClient,
+  kind: DiscoveredKind,
+  query: string,
+  namespaces: readonly string[],
+): Promise<KindAnswer> {
+  const whole = await askKind(client, kind, query, "");
+  if (whole !== "unknown" || !kind.isNamespaced) return whole;
+  const parts = await Promise.all(
+    namespaces.map(async (each) => askKind(client, kind, query, each)),
+  );
+  return (
+    (["some", "unanswered", "none"] as const).find((answer) => parts.includes(answer)) ?? whole
+  );
+}
+
 async function askKind(
   client: HttpClient,
   kind: DiscoveredKind,
   query: string,
+  namespace: string,
 ): Promise<KindAnswer> {
-  const path = `${resourcePath(kind, { namespace: "" })}?${query}`;
+  const path = `${resourcePath(kind, { namespace })}?${query}`;
   const answer = await client.send({ method: "GET", path, accept: NAMES_ONLY });
   switch (answer.status) {
     case 200:

@@ -67,6 +67,7 @@ async function findMembers(stack: LeavingStack): Promise<Members> {
   const refs: ObjectRef[] = [];
   const { parents, unseen } = await readParents(stack);
   const unlisted: ReleasedObject[] = [...unseen];
+  stack.ports.cluster.setRecorded(parents.flatMap((live) => readParent(live).scope.namespaces));
   for (const kind of await findKinds(stack, parents)) {
     try {
       refs.push(...(await listMembers(stack.ports.cluster, stack, kind)));

@@ -13,6 +13,7 @@ import { type ObjectId, objectKey } from "../../../core/object/object-id.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
+import type { ScopedCluster } from "../../access/scoped-cluster.ts";
 import { inputsSecretId, isInputsSecret } from "../../source/input-history.ts";
 import { explainRefusedRelease } from "./object.ts";
 
@@ -30,7 +31,8 @@ export interface LeavingStack {
 }
 
 interface LetGoPorts {
-  readonly cluster: ClusterPort;
+  readonly cluster: ScopedCluster;
+  readonly ownCluster: ClusterPort;
   readonly lease: LeasePort;
   readonly clock: ClockPort;
 }
@@ -88,7 +90,7 @@ async function readConfigMap(
   { ports }: LeavingStack,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const seen = await ports.cluster.read({ id, apiVersion: "v1" });
+  const seen = await ports.ownCluster.read({ id, apiVersion: "v1" });
   if (seen.kind === "unreadable") {
     throw new ClusterError("forbidden", `${objectKey(id)}: ${seen.reason}`);
   }
@@ -159,7 +161,7 @@ async function readInputsSecret(
   { ports }: LeavingStack,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const sighting = await ports.cluster.read({ id, apiVersion: "v1" });
+  const sighting = await ports.ownCluster.read({ id, apiVersion: "v1" });
   return sighting.kind === "present" && isInputsSecret(sighting.object)
     ? sighting.object
     : undefined;
@@ -176,7 +178,7 @@ async function deleteParent(
     if (live === undefined) return;
     const guard = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
     try {
-      await ports.cluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
+      await ports.ownCluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
       return;
     } catch (error) {
       const isRace = error instanceof ClusterError && error.code === "conflict";

@@ -21,6 +21,7 @@ import {
   objectKey,
   parseObjectId,
 } from "../../../core/object/object-id.ts";
+import type { Sighting } from "../../../core/object/sighting.ts";
 import { isOwnEntry, readManagerEntries } from "../../../core/ownership/fields/manager-entry.ts";
 import { modeOf } from "../../../core/plan/model/mode.ts";
 import { checkOutAll } from "../../context/checkouts.ts";
@@ -78,7 +79,32 @@ async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> 
   return { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
 
-function leavingStack(name: string, { loaded, opened }: Scene): LeavingStack {
+/** A stack that left the configuration has the agent's identity. `allow` does not apply, since members may predate it. */
+function clusterOf(
+  name: string | undefined,
+  { loaded, opened }: Scene,
+): LeavingStack["ports"]["cluster"] {
+  const { config, clusterFor } = opened.stack.setup;
+  const stack = loaded.config.stacks.find((each) => each.name === name) ?? {
+    ...config,
+    serviceAccount: undefined,
+  };
+  return clusterFor({ ...stack, allow: undefined });
+}
+
+/** The object's stack is not known yet, and perhaps only its service account may read it. */
+async function readAsAnyStack(ref: ObjectRef, scene: Scene): Promise<Sighting> {
+  const own = await clusterOf(undefined, scene).read(ref);
+  if (own.kind !== "unreadable") return own;
+  for (const { name, serviceAccount } of scene.loaded.config.stacks) {
+    const seen = serviceAccount === undefined ? own : await clusterOf(name, scene).read(ref);
+    if (seen.kind !== "unreadable") return seen;
+  }
+  return own;
+}
+
+function leavingStack(name: string, scene: Scene): LeavingStack {
+  const { loaded, opened } = scene;
   const { agent, stacks } = loaded.config;
   const { ports, setOf } = opened.stack.setup;
   const earlier = stacks.find((each) => each.name === name)?.renamedFrom ?? [];
@@ -90,7 +116,12 @@ function leavingStack(name: string, { loaded, opened }: Scene): LeavingStack {
     earlierNames: earlier,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,
-    ports: { cluster: ports.cluster, lease: opened.lease, clock: ports.clock },
+    ports: {
+      cluster: clusterOf(name, scene),
+      ownCluster: ports.ownCluster,
+      lease: opened.lease,
+      clock: ports.clock,
+    },
   };
 }
 
@@ -116,7 +147,7 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
     });
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
-  const seen = await cluster.read(ref);
+  const seen = await readAsAnyStack(ref, scene);
   const nothing = { kind: "nothing", id: objectKey(id) } as const;
   switch (seen.kind) {
     case "unreadable":

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { isJsonEqual, type Json } from "../../object/json.ts";
 import type { Checked } from "../values/checked.ts";
 
 /** A mapping of which all keys are known. Its message for unknown ones lists the known ones: `describeIssue` reads it. */
@@ -44,30 +43,6 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
       message: "is out of range",
       params: { expected: `an integer from ${range.min} to ${range.max}` },
     });
-}
-
-/**
- * A key that is reserved and not built yet: it may be written with its default, which changes nothing, so that one config fits
- * this version and the next. Without a default nothing is accepted.
- */
-export function notYet(fallback?: Json): z.ZodOptional<z.ZodUnknown> {
-  return z
-    .unknown()
-    .refine((value) => isDefault(value, fallback), {
-      message: "is not supported yet",
-      params: {
-        expected:
-          fallback === undefined
-            ? "the key to be removed"
-            : `the key to be removed, or its default ${JSON.stringify(fallback)}`,
-      },
-    })
-    .optional();
-}
-
-function isDefault(value: unknown, fallback: Json | undefined): boolean {
-  const parsed = z.json().safeParse(value);
-  return value === undefined || (parsed.success && isJsonEqual(parsed.data, fallback));
 }
 
 /** What no message of the schema library begins with. */

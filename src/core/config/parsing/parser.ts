@@ -95,6 +95,11 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     schedule: written.schedule,
     mode: written.mode,
     modes: written.modes,
+    serviceAccount: written.serviceAccount && {
+      namespace: written.namespace,
+      ...written.serviceAccount,
+    },
+    allow: written.allow,
     allowSkip: written.allowSkip,
     skipLabels: written.skipLabels,
     apply: written.apply,

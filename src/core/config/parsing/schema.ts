@@ -21,8 +21,9 @@ import {
 import { checkSchedule } from "../values/schedule.ts";
 import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
 import { CHECK_TEXT, checkDuration, checkFieldPattern } from "../values/text.ts";
-import { notYet, section, text, wholeNumber } from "./fields.ts";
+import { section, text, wholeNumber } from "./fields.ts";
 import { substituteConfig } from "./substitute.ts";
+import { allowConfig, serviceAccountConfig } from "./tenant.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -241,8 +242,8 @@ const stack = section({
   helm: helm.prefault({}),
   decryption: section({ ageKeyFile: plain.optional() }).optional(),
   substitute: substituteConfig.optional(),
-  serviceAccount: notYet(),
-  allow: section({ namespaces: notYet([]), kinds: notYet([]) }).optional(),
+  serviceAccount: serviceAccountConfig.optional(),
+  allow: allowConfig.optional(),
   allowSkip: z.boolean().default(true),
   schedule: text(checkSchedule).default("*/1 * * * *"),
   mode: mode.default("enforce"),
@@ -266,7 +267,7 @@ const stack = section({
   reports: reports.prefault({}),
 });
 
-/** Every key of the config file: what is checked, the defaults, and what is not built yet. */
+/** Every key of the config file: what is checked, and the defaults. */
 export const writtenConfig = section({
   cluster,
   agent: agent.prefault({}),

@@ -1,3 +1,4 @@
+import { isDenial } from "../../access/denial.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { memoize } from "../../base/memoize.ts";
 import type { Edge } from "../../graph/model/edge.ts";
@@ -87,12 +88,16 @@ export function findParty(world: World, id: ObjectId): Party {
   };
 }
 
-type Seen = Pick<Party, "sighting" | "reading">;
+type Seen = Pick<Party, "sighting" | "reading" | "denial">;
 
 function findReading(world: World, key: ObjectKey): Seen {
   const ofSibling = findSiblingReading(world.look, key);
   if (ofSibling !== undefined) return { sighting: "present", reading: ofSibling };
-  const sighting = world.look.sightings.get(key)?.kind ?? presumedKind(world, key);
+  const seen = world.look.sightings.get(key);
+  if (seen?.kind === "unreadable" && isDenial(seen.reason)) {
+    return { sighting: "unreadable", reading: undefined, denial: seen.reason };
+  }
+  const sighting = seen?.kind ?? presumedKind(world, key);
   if (sighting !== "present") return { sighting, reading: undefined };
   const reading = world.look.readings.get(key);
   const item = world.cases.get(key);

@@ -6,7 +6,7 @@ import { OK, type Verdict, waiting } from "../verdict.ts";
 export function assessPresence(party: Party): Verdict {
   switch (party.sighting) {
     case "unreadable":
-      return waiting("Unreadable", "it could not be read");
+      return waiting("Unreadable", party.denial ?? "it could not be read");
     case "not-served":
       return waiting("NotServed", "the cluster does not serve this kind yet");
     case "absent":

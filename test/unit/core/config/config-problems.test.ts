@@ -156,13 +156,10 @@ stacks:
       "5:22 stacks[0].reports.path is the root of the repository -> a dedicated folder, because manifests under it are not synced",
     ],
     [
-      "serviceAccount: shop/deployer",
-      "5:21 stacks[0].serviceAccount is not supported yet -> the key to be removed",
+      "serviceAccount: shop/a/b",
+      "5:21 stacks[0].serviceAccount is not a valid service account -> name or namespace/name, such as shop/deployer",
     ],
-    [
-      "allow: { namespaces: [shop] }",
-      "5:26 stacks[0].allow.namespaces is not supported yet -> the key to be removed, or its default []",
-    ],
+    ["allow: { namespaces: [shop] }", "ok"],
     ["modes: [{ kind: Deployment.apps, mode: observe }]", "ok"],
     [
       "modes: [{ kind: Deployment.apps, mode: observe }, { kind: Deployment.apps, mode: off }]",

@@ -186,6 +186,22 @@ test("the first definition wins, and missing files, empty files and unused conte
   });
 });
 
+test.each([
+  [{ https_proxy: "proxy:3128" }, "proxy:3128"],
+  [{ HTTPS_PROXY: "proxy:3128", NO_PROXY: "192.0.2.0/24" }, undefined],
+  [{ HTTP_PROXY: "proxy:3128" }, undefined],
+])("with %j, an HTTPS cluster's proxy is %s", async (env, proxyUrl) => {
+  const path = join(await temporaryFolder(), "kubeconfig");
+  await writeFile(
+    path,
+    CLUSTER.replace("http://proxy:3128", "").replace("api.example", "192.0.2.1"),
+  );
+  const host = { env, stderr: process.stderr };
+  expect(
+    await loadCredentials({ kind: "kubeconfig", files: [path], context: undefined }, { host }),
+  ).toMatchObject({ proxyUrl });
+});
+
 test("an OIDC auth provider supplies its unexpired token", async () => {
   const token = `e30.${Buffer.from('{"exp":99999999999}').toString("base64url")}.x`;
   const text = `${CLUSTER}users: [{ name: u, user: { auth-provider: { name: oidc, config: { id-token: ${token} } } } }]`;
@@ -205,7 +221,7 @@ describe("an exec plugin beside the kubeconfig", () => {
     const cache = new CredentialCache(async (signal) =>
       loadCredentials(
         { kind: "kubeconfig", files: [path], context: undefined },
-        { signal, timeoutMs },
+        { signal, timeoutMs, host: process },
       ),
     );
     return { folder, cache };

@@ -1,0 +1,301 @@
+import { POLICY_DENIAL } from "../../core/access/denial.ts";
+import type { AccessPolicy } from "../../core/access/policy.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import type { Lint } from "../../core/manifest/manifest.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../core/object/object-id.ts";
+import type { Sighting } from "../../core/object/sighting.ts";
+import type {
+  ClusterPort,
+  Following,
+  FollowingState,
+  KindsOf,
+  Selection,
+  WatchHandler,
+} from "../../ports/cluster-port.ts";
+import { FallbackWatch, isForbidden, type Part } from "./fallback-watch.ts";
+
+/** Cluster-scoped objects of one kind that are watched by name. With more, the stack needs to list the kind. */
+const NAMES_MAX = 500;
+
+/**
+ * The cluster as one stack may use it. Enforces the stack's policy, and where RBAC forbids a cluster-wide list, uses the
+ * stack's own namespaces instead.
+ */
+export class ScopedCluster implements ClusterPort {
+  readonly #cluster: ClusterPort;
+  readonly #policy: AccessPolicy;
+  /** Namespaces that may hold members although neither Git nor the inventory names them. */
+  readonly #likely: readonly string[];
+  #recorded: readonly string[] = [];
+  /** The namespaces in Git by kind; the empty one for a cluster-scoped kind. */
+  #inGit = new Map<string, Set<string>>();
+  /** Cluster-scoped objects by kind and name. False once they have left Git, so that they can still be pruned. */
+  readonly #names = new Map<string, Map<string, boolean>>();
+  readonly #isNamespaced = new Map<string, boolean>();
+  readonly #watches = new Set<Following>();
+
+  constructor(cluster: ClusterPort, policy: AccessPolicy, likely: readonly string[]) {
+    this.#cluster = cluster;
+    this.#policy = policy;
+    this.#likely = [...likely, ...policy.namespaces];
+  }
+
+  /** Sets the objects of the active revision. */
+  setDesired(refs: Iterable<ObjectRef>): void {
+    this.#inGit = new Map();
+    for (const names of this.#names.values()) {
+      if (names.size > NAMES_MAX) names.clear();
+      for (const name of names.keys()) names.set(name, false);
+    }
+    for (const { id } of refs) {
+      const kind = kindKey(id);
+      this.#inGit.set(kind, (this.#inGit.get(kind) ?? new Set<string>()).add(id.namespace));
+      if (id.namespace === "")
+        this.#names.set(
+          kind,
+          (this.#names.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
+        );
+    }
+    this.#rescope();
+  }
+
+  /** Sets the namespaces that the inventory records. */
+  setRecorded(namespaces: readonly string[]): void {
+    if (namespaces.join() === this.#recorded.join()) return;
+    this.#recorded = namespaces;
+    this.#rescope();
+  }
+
+  /** Forbidden watches without which drift or health is unknown. */
+  findErrors(): readonly RefusalStatus[] {
+    return [...this.#watches].flatMap((watch) => {
+      const kind = kindKey(idOfSelection(watch.selection));
+      const isNeeded =
+        watch instanceof FallbackWatch
+          ? this.#inGit.has(kind)
+          : kind === "Pod" || kind === "ReplicaSet.apps";
+      return isNeeded && isForbidden(watch.state())
+        ? { id: kind, code: "forbidden", message: watch.state().reason }
+        : [];
+    });
+  }
+
+  /** Says what cannot be known without cluster-wide access, unless the configuration asks for that limit. */
+  findLints(): readonly Lint[] {
+    const partial = [...this.#watches].filter(
+      (watch) => watch instanceof FallbackWatch && watch.isPartial,
+    );
+    if (partial.length === 0 || this.#policy.namespaces.length > 0) return [];
+    const kinds = [...new Set(partial.map(({ selection }) => selection.kind))]
+      .toSorted()
+      .join(", ");
+    const what = `${kinds} cannot be listed cluster-wide, so orphans and dependents in other namespaces are not seen; if that is intended, set allow.namespaces`;
+    return [{ where: "permissions", what }];
+  }
+
+  follow(selection: Selection, onChange: WatchHandler): Following {
+    const reason = this.#denyRead(idOfSelection(selection));
+    if (reason !== undefined) return deniedWatch(selection, reason);
+    const watch = isClusterWide(selection)
+      ? new FallbackWatch(selection, {
+          cluster: this.#cluster,
+          onChange,
+          findParts: () => this.#partsOf(selection),
+          mayWatchAll: this.#mayListAll(selection),
+        })
+      : this.#cluster.follow(selection, onChange);
+    this.#watches.add(watch);
+    return {
+      selection,
+      state: () => watch.state(),
+      relist: () => watch.relist(),
+      stop: () => {
+        this.#watches.delete(watch);
+        watch.stop();
+      },
+    };
+  }
+
+  async list(selection: Selection): Promise<readonly JsonObject[]> {
+    const reason = this.#denyRead(idOfSelection(selection));
+    if (reason !== undefined) throw new ClusterError("forbidden", reason);
+    if (!isClusterWide(selection)) return this.#cluster.list(selection);
+    await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
+    const whole = this.#mayListAll(selection) ? await this.#tryList(selection) : undefined;
+    if (whole !== undefined && !(whole instanceof ClusterError)) return whole;
+    const known = this.#knownNamespaces();
+    const lists: (readonly JsonObject[])[] = [];
+    let denied = whole;
+    for (const { selection: part } of this.#partsOf(selection)) {
+      const listed = await this.#tryList(part);
+      if (!(listed instanceof ClusterError)) lists.push(listed);
+      // Callers take a list as proof of absence, so every place that the stack is known to use must answer.
+      else if (part.name !== "" || known.has(part.namespace)) throw listed;
+      else denied ??= listed;
+    }
+    if (lists.length === 0 && denied !== undefined) throw denied;
+    return lists.flat();
+  }
+
+  async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
+    return this.#cluster.findKindsOf(labelSelector, group, this.#namespaces());
+  }
+
+  async read(ref: ObjectRef): Promise<Sighting> {
+    const reason = this.#denyRead(ref.id);
+    return reason === undefined ? this.#cluster.read(ref) : { kind: "unreadable", reason };
+  }
+
+  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+    const denied = new Map<ObjectKey, Sighting>();
+    const allowed: ObjectRef[] = [];
+    for (const ref of refs) {
+      const reason = this.#denyRead(ref.id);
+      if (reason === undefined) allowed.push(ref);
+      else denied.set(objectKey(ref.id), { kind: "unreadable", reason });
+    }
+    const seen = await this.#cluster.readMany(allowed);
+    return denied.size === 0 ? seen : new Map([...seen, ...denied]);
+  }
+
+  findKind: ClusterPort["findKind"] = async (kind) => {
+    const served = await this.#cluster.findKind(kind);
+    if (served !== undefined) this.#isNamespaced.set(kindKey(kind), served.isNamespaced);
+    return served;
+  };
+
+  apply = this.#guard((request: RequestOf<"apply">) => this.#cluster.apply(request));
+  create = this.#guard((request: RequestOf<"create">) => this.#cluster.create(request));
+  probeCreate = this.#guard((request: RequestOf<"probeCreate">) =>
+    this.#cluster.probeCreate(request),
+  );
+  patchOwnership = this.#guard((request: RequestOf<"patchOwnership">) =>
+    this.#cluster.patchOwnership(request),
+  );
+  delete = this.#guard((request: RequestOf<"delete">) => this.#cluster.delete(request));
+  recordEvent: ClusterPort["recordEvent"] = (event) => this.#cluster.recordEvent(event);
+  readCapabilities: ClusterPort["readCapabilities"] = (isFresh) =>
+    this.#cluster.readCapabilities(isFresh);
+  requestCounts: ClusterPort["requestCounts"] = () => this.#cluster.requestCounts();
+  close: ClusterPort["close"] = () => this.#cluster.close();
+
+  #guard<Request extends { readonly ref: ObjectRef }, Result>(
+    send: (request: Request) => Promise<Result>,
+  ): (request: Request) => Promise<Result> {
+    return async (request) => {
+      const { id } = request.ref;
+      // A manifest's scope is a guess until its kind is served, and the server ignores a namespace that does not apply.
+      const served =
+        this.#policy.namespaces.length === 0
+          ? undefined
+          : await this.findKind({ group: id.group, kind: id.kind });
+      if (this.#policy.namespaces.length > 0 && served === undefined) {
+        throw new ClusterError(
+          "unknown-kind",
+          `${objectKey(id)}: the cluster does not serve ${id.kind}`,
+        );
+      }
+      const reason = this.#policy.denyWrite(
+        served?.isNamespaced === false ? { ...id, namespace: "" } : id,
+      );
+      if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
+      return send(request);
+    };
+  }
+
+  #denyRead(id: ObjectId): string | undefined {
+    // A watch by name without a namespace would match that name in every namespace.
+    const isUnplaced =
+      id.namespace === "" &&
+      id.name !== "" &&
+      this.#policy.namespaces.length > 0 &&
+      this.#isNamespaced.get(kindKey(id)) === true;
+    const reason = isUnplaced ? "it names no namespace" : this.#policy.denyRead(id);
+    return reason === undefined ? undefined : describeDenial(id, reason);
+  }
+
+  async #tryList(selection: Selection): Promise<readonly JsonObject[] | ClusterError> {
+    try {
+      return await this.#cluster.list(selection);
+    } catch (error) {
+      if (error instanceof ClusterError && error.code === "forbidden") return error;
+      throw error;
+    }
+  }
+
+  #mayListAll(selection: Selection): boolean {
+    return (
+      this.#policy.namespaces.length === 0 ||
+      this.#isClusterScoped(kindKey(idOfSelection(selection)))
+    );
+  }
+
+  #isClusterScoped(kind: string): boolean {
+    return !(this.#isNamespaced.get(kind) ?? !this.#names.has(kind));
+  }
+
+  #partsOf(selection: Selection): readonly Part[] {
+    const kind = kindKey(idOfSelection(selection));
+    if (this.#isClusterScoped(kind)) {
+      const names = [...(this.#names.get(kind) ?? [])];
+      return names.length > NAMES_MAX
+        ? []
+        : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
+    }
+    return this.#namespaces().map((namespace) => ({
+      selection: { ...selection, namespace },
+      isRequired: this.#inGit.get(kind)?.has(namespace) === true,
+    }));
+  }
+
+  #knownNamespaces(): ReadonlySet<string> {
+    return new Set([...this.#recorded, ...[...this.#inGit.values()].flatMap((each) => [...each])]);
+  }
+
+  #namespaces(): readonly string[] {
+    return [...new Set([...this.#knownNamespaces(), ...this.#likely])].filter(
+      (each) => each !== "" && this.#policy.allowsNamespace(each),
+    );
+  }
+
+  #rescope(): void {
+    for (const watch of this.#watches) if (watch instanceof FallbackWatch) watch.rescope();
+  }
+}
+
+type RequestOf<Method extends keyof ClusterPort> = Parameters<ClusterPort[Method]>[0];
+
+function isClusterWide({ namespace, name }: Selection): boolean {
+  return namespace === "" && name === "";
+}
+
+function idOfSelection({ apiVersion, kind, namespace, name }: Selection): ObjectId {
+  return { group: groupOf(apiVersion), kind, namespace, name };
+}
+
+function describeDenial(id: ObjectId, reason: string): string {
+  return `${objectKey(id)}: ${POLICY_DENIAL}: ${reason}`;
+}
+
+function deniedWatch(selection: Selection, reason: string): Following {
+  const state: FollowingState = {
+    kind: "unreadable",
+    code: "forbidden",
+    reason,
+    objects: new Map(),
+    gone: new Map(),
+    resourceVersion: "",
+    version: 0,
+    changedAtMs: 0,
+  };
+  return { selection, state: () => state, relist: () => undefined, stop: () => undefined };
+}

@@ -1,0 +1,27 @@
+/** The API server names the verb and namespace of a denied request only in this text. */
+const RBAC_DENIAL =
+  /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
+
+export const POLICY_DENIAL = "denied by the configuration";
+
+/** Verbs that are needed together, so that one correction is enough. */
+const VERB_SETS = [
+  ["get", "list", "watch"],
+  ["create", "patch"],
+];
+
+/** Whether the reason for an unreadable object is a missing permission, which no waiting ends. */
+export function isDenial(reason: string): boolean {
+  return RBAC_DENIAL.test(reason) || reason.includes(POLICY_DENIAL);
+}
+
+/** Appends the RBAC rule that would allow a denied request. Other messages are returned as they are. */
+export function withMissingRule(message: string): string {
+  const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
+  if (verb === undefined || message.includes("; add the rule {")) return message;
+  const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
+  const account = verb === "impersonate" ? /"([^"]+)" is forbidden/.exec(message)?.[1] : undefined;
+  const names = account === undefined ? "" : `, resourceNames: [${account}]`;
+  const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;
+  return `${message}; add the rule {apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role} that is bound to this user`;
+}

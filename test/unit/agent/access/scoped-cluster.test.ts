@@ -1,0 +1,93 @@
+import { expect, test } from "vitest";
+import { ScopedCluster } from "../../../../src/agent/access/scoped-cluster.ts";
+import { hasCaughtUp } from "../../../../src/agent/runtime/selections.ts";
+import { AccessPolicy, maySee } from "../../../../src/core/access/policy.ts";
+import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
+import { parseKind } from "../../../../src/core/object/object-id.ts";
+import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
+import {
+  CONFIG_MAPS,
+  configMap,
+  configMapRef,
+  namesIn,
+} from "../../../support/cluster/config-maps.ts";
+
+function configOf(...stacks: string[]) {
+  const entries = stacks.map(
+    (keys, index) => `{ name: s${index}, source: { url: s${index}.git }, ${keys} }`,
+  );
+  const parsed = parseConfig(
+    `{ cluster: { name: c, connect: kubeconfig }, agent: { namespace: agents }, stacks: [${entries.join()}] }`,
+    "config.yaml",
+  );
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.value.config;
+}
+
+function policyOf(keys: string): AccessPolicy {
+  const config = configOf(keys, "");
+  return new AccessPolicy(config, config.stacks[0]);
+}
+
+test.each([
+  ["allow: { namespaces: [shop] }", "Secret/shop/a", true],
+  ["allow: { namespaces: [shop] }", "Secret/bank/a", false],
+  ["allow: { namespaces: [shop] }", "Namespace//shop", true],
+  ["allow: { namespaces: [shop], kinds: [Namespace] }", "Namespace//bank", false],
+  ["allow: { namespaces: [shop] }", "PersistentVolume//a", false],
+  ["allow: { namespaces: [shop], kinds: [PersistentVolume] }", "PersistentVolume//a", true],
+  ["allow: { kinds: [ConfigMap] }", "Secret/shop/a", false],
+  ["serviceAccount: a", "Deployment.apps/agents/lockstep", false],
+  ["serviceAccount: a", "Secret/agents/lockstep-digest-keys", false],
+  ["allow: { namespaces: [], kinds: [] }", "Deployment.apps/agents/lockstep", true],
+  ["", "ConfigMap/agents/lockstep-s1", false],
+  ["", "Secret/agents/lockstep-s1-inputs", false],
+  ["", "Secret/agents/lockstep-s1", true],
+])("a stack with `%s` may write %s: %s", (keys, id, isAllowed) => {
+  const [kind, namespace, name] = id.split("/");
+  expect(policyOf(keys).denyWrite({ ...parseKind(kind), namespace, name }) === undefined).toBe(
+    isAllowed,
+  );
+});
+
+test.each([
+  ["", "serviceAccount: a", true],
+  ["serviceAccount: a", "", false],
+  ["serviceAccount: shop/a", "namespace: shop, serviceAccount: a", true],
+  ["serviceAccount: shop/a", "serviceAccount: bank/a", false],
+  ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
+])("a stack with `%s` sees one with `%s`: %s", (own, other, isSeen) => {
+  const { stacks } = configOf(own, other);
+  expect(maySee(stacks[0], stacks[1])).toBe(isSeen);
+});
+
+test("a cluster-wide selection covers only the allowed namespaces", async () => {
+  const fake = new FakeCluster();
+  const cluster = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []);
+  const watch = cluster.follow(CONFIG_MAPS, () => {});
+  for (const name of ["a", "b", "c"]) fake.put(configMap(name, name));
+  expect([namesIn(watch), (await cluster.list(CONFIG_MAPS)).length]).toEqual([["a", "b"], 2]);
+  fake.remove("ConfigMap/a/a");
+  expect(namesIn(watch)).toEqual(["b"]);
+  await expect(
+    cluster.delete({ ref: configMapRef("c", "c"), uid: "", resourceVersion: "" }),
+  ).rejects.toMatchObject({ code: "forbidden" });
+});
+
+test("each namespace's watch catches up with a write by itself", () => {
+  const [fast, slow] = [new FakeCluster(), new FakeCluster()];
+  const fake = new FakeCluster();
+  fake.follow = (selection, onChange) =>
+    (selection.namespace === "a" ? fast : slow).follow(selection, onChange);
+  const watch = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []).follow(
+    CONFIG_MAPS,
+    () => {},
+  );
+  const [inA, inB] = ["a", "b"].map((namespace) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace, name: "x", resourceVersion: "7" },
+  }));
+  fast.put(inA);
+  expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
+});
