@@ -10,8 +10,8 @@ import { pause } from "../runtime/timers.ts";
 /** How often a running holder's status is looked at while we wait for it, in milliseconds. */
 const HOLDER_POLL_MS = 1_000;
 
-/** The time that a Lease request gets even if the timeout has almost passed. */
-const ACQUIRE_MS_MIN = 5_000;
+/** The time that a request gets even if the timeout has almost passed. */
+const REQUEST_MS_MIN = 5_000;
 
 interface SyncOptions {
   readonly signal: AbortSignal;
@@ -88,7 +88,11 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    const state = await acquireBefore(deadlineMs, stack, options.lease);
+    const state = await withTimeout(
+      stack.elector.acquire(options.lease),
+      deadlineMs - clock.now(),
+      stack.setup,
+    );
     if (state.kind === "held") return undefined;
     if (holder === "") await beginToWait(stack, state.holder);
     if (holder === "") firstExpiryMs = state.expiresAtMs;
@@ -104,18 +108,17 @@ async function waitForHolder(
 }
 
 /** The first request may wait for a credential plugin, or for a server that asked for a long delay. */
-async function acquireBefore(
-  deadlineMs: number,
-  stack: Reconciler,
-  lease: LeasePort,
-): ReturnType<LeasePort["hold"]> {
-  const { clock } = stack.setup.ports;
-  const message = `stack ${stack.setup.config.name}: timed out waiting for the API server or the credential plugin`;
+export async function withTimeout<Result>(
+  request: Promise<Result>,
+  timeoutMs: number,
+  { config, ports: { clock } }: Reconciler["setup"],
+): Promise<Result> {
+  const message = `stack ${config.name}: timed out waiting for the API server or the credential plugin`;
   return new Promise((resolve, reject) => {
-    const stopTimer = clock.after(Math.max(deadlineMs - clock.now(), ACQUIRE_MS_MIN), () =>
+    const stopTimer = clock.after(Math.max(timeoutMs, REQUEST_MS_MIN), () =>
       reject(new ClusterError("unreachable", message)),
     );
-    stack.elector.acquire(lease).finally(stopTimer).then(resolve, reject);
+    request.finally(stopTimer).then(resolve, reject);
   });
 }
 

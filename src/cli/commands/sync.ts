@@ -1,5 +1,5 @@
 import { confirmPrune } from "../../agent/operations/controls.ts";
-import { syncStack } from "../../agent/operations/sync.ts";
+import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
@@ -29,7 +29,7 @@ export async function syncStacks(
     if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
       return withWrongCommit(stack, confirmedPrune);
     }
-    if (await isNewAndUnreachable(stack))
+    if (await isNewAndUnreachable(stack, command.timeoutMs))
       return { ...stack.status, inSync: false, refusals: stack.errors.list() };
     return syncStack(stack, {
       signal: outside.signal,
@@ -50,8 +50,12 @@ export async function syncStacks(
 }
 
 /** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */
-async function isNewAndUnreachable({ setup, source, errors }: Reconciler): Promise<boolean> {
-  const state = await setup.ports.ownCluster.read({ id: setup.parent, apiVersion: "v1" });
+async function isNewAndUnreachable(
+  { setup, source, errors }: Reconciler,
+  timeoutMs: number,
+): Promise<boolean> {
+  const read = setup.ports.ownCluster.read({ id: setup.parent, apiVersion: "v1" });
+  const state = await withTimeout(read, timeoutMs, setup);
   if (state.kind !== "absent") return false;
   await source.fetch();
   return errors.has("source");
