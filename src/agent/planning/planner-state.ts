@@ -1,6 +1,7 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { RETRY_KEY } from "../../core/hooks/state.ts";
+import { Receipts } from "../../core/inventory/receipts.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import { annotationOf, labelOf } from "../../core/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
@@ -28,6 +29,9 @@ import { Snapshot } from "./snapshot.ts";
 /** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
 const ROUNDS_MAX = 12;
 
+/** It has no kind, so its keyed digest appears on no workload and stays secret. */
+const NO_CONTENT = {};
+
 interface Parts extends QueryParts {
   readonly source: SourceTracker;
   readonly state: StateStore;
@@ -54,6 +58,7 @@ interface PlanOptions {
 /** Feeds the planner: observes the cluster, answers its queries, and keeps what stays true between passes. */
 export class PlannerState {
   readonly external: ExternalTargets;
+  readonly receipts: Receipts;
   readonly #setup: StackSetup;
   readonly #parts: Parts;
   readonly #queries: Queries;
@@ -74,6 +79,7 @@ export class PlannerState {
     this.#setup = setup;
     this.#parts = parts;
     this.#queries = new Queries(setup, parts);
+    this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
   }
 
@@ -92,6 +98,7 @@ export class PlannerState {
 
   restore(status: StackStatus | undefined, stored: StackParent): void {
     this.memory.restore(status, stored);
+    this.receipts.restore(stored.receipts);
     this.#needsFullPlan = true;
   }
 
@@ -128,7 +135,10 @@ export class PlannerState {
   /** Remembers what a complete plan found out, and the outcomes of its steps. */
   learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
     this.external.retain(plan.outside);
-    for (const [key, entry] of learnChanges(plan, results, look)) this.memory.set(key, entry);
+    for (const [key, entry] of learnChanges(plan, results, look)) {
+      this.memory.set(key, entry);
+      this.receipts.note(key, entry);
+    }
     for (const { ref, step, drifts } of plan.active) {
       if (step === undefined && drifts.length > 0) {
         this.#snapshot.keepDriftAnswers(objectKey(ref.id));
@@ -205,6 +215,9 @@ export class PlannerState {
         ? desired.revision
         : await this.#checkConfirmation(content.confirmedPrune),
       hooks: { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) },
+      hasReceipt: this.receipts.open(
+        this.#parts.source.inputs.keySecret ?? observed.sources?.keys?.digest(NO_CONTENT),
+      ),
       external: this.external.read(),
     };
   }

@@ -25,7 +25,7 @@ const CONTESTED_MAX = 20;
 interface Parts extends PublishContext {
   readonly state: StateStore;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasEarlierMembers">;
-  readonly planning: Pick<PlannerState, "memory">;
+  readonly planning: Pick<PlannerState, "memory" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
@@ -120,13 +120,14 @@ export class Recorder {
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 
-  #texts(): Pick<StackParent, "status" | "offers" | "queue"> {
+  #texts(): Pick<StackParent, "status" | "receipts" | "offers" | "queue"> {
     const { pullRequests, reports, status } = this.#parts;
     if (this.#rendered?.status !== status) {
       this.#rendered = { status, text: renderStatusText(status) };
     }
     return {
       status: this.#rendered.text,
+      receipts: this.#parts.planning.receipts.text,
       offers: pullRequests.storedText,
       queue: reports.storedText,
     };

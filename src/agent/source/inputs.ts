@@ -148,6 +148,11 @@ export class StackInputs {
     this.#sources.close();
   }
 
+  /** A secret derived from the stack's digest key, if the active revision uses that key. */
+  get keySecret(): string | undefined {
+    return this.#active?.keyCheck;
+  }
+
   async #checkKey({ keyCheck }: Active): Promise<void> {
     if (keyCheck === undefined || (await this.#history.keyedDigest())("") === keyCheck) return;
     this.deactivate();

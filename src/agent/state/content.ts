@@ -13,7 +13,7 @@ export function withRevision(
   return { revision, confirmedPrune: hasEnded ? "" : newest.confirmedPrune };
 }
 
-const TEXTS = ["fights", "restarts", "offers", "queue", "hooks"] as const;
+const TEXTS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
 
 export function isSameParent(a: StackParent, b: StackParent): boolean {
   return (

@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
+import { memoize } from "../base/memoize.ts";
 import type { JsonObject } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
@@ -9,9 +10,6 @@ const LABEL_PATH: FieldPath = ["metadata", "labels", CONTROL_KEYS.partOf].map((n
   kind: "field",
   name,
 }));
-
-/** Answers for live objects that somebody still holds: ownership is parsed once for each version of an object. */
-const answers = new WeakMap<JsonObject, boolean>();
 
 /**
  * Whether a live object is a member of the stack: it carries the part-of label AND our own Apply entry owns the label's
@@ -28,12 +26,12 @@ export function isMember(
 ): boolean {
   const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
   if (set !== of.applySetId && !of.earlierSets.has(set)) return false;
-  const known = answers.get(live);
-  if (known !== undefined) return known;
-  const names = [of.manager, ...of.renamedFrom];
-  const answer = readEntriesOf(live, names).some(
+  return ownsLabel(live, of.manager, of.renamedFrom);
+}
+
+const ownsLabel = memoize((live: JsonObject, manager: string, renamedFrom: readonly string[]) => {
+  const names = [manager, ...renamedFrom];
+  return readEntriesOf(live, names).some(
     (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, LABEL_PATH),
   );
-  answers.set(live, answer);
-  return answer;
-}
+});

@@ -1,9 +1,11 @@
+import { utf8Size } from "../base/encoding.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { JobEnd } from "../object/job-end.ts";
 import { type JsonObject, objectAt, textAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope } from "./apply-set.ts";
+import { fitReceipts } from "./receipts.ts";
 import { readSuspension, renderSuspension, type Suspension } from "./suspension.ts";
 
 /** What the stack's parent object remembers. */
@@ -29,6 +31,8 @@ export interface StackParent {
   readonly restarts: string;
   /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
+  /** Which objects need no dry run after a restart (`Receipts`). */
+  readonly receipts: string;
 }
 
 /** The stack's parent object as read from the server. */
@@ -49,6 +53,7 @@ export const EMPTY_PARENT: StackParent = {
   queue: "",
   restarts: "",
   hooks: "",
+  receipts: "",
 };
 
 /** Label that names the stack on its parent, for `kubectl get configmap -l`. */
@@ -83,7 +88,7 @@ export function renderParent(
         [APPLY_SET_KEYS.namespaces]: parent.scope.namespaces.join(","),
       },
     },
-    data: {
+    data: withReceipts(parent.receipts, {
       revision: parent.revision,
       "status.json": parent.status,
       ...(parent.confirmedPrune === "" ? {} : { confirmedPrune: parent.confirmedPrune }),
@@ -94,8 +99,21 @@ export function renderParent(
       ...(parent.hooks === "" ? {} : { hooks: parent.hooks }),
       ...(parent.queue === "" ? {} : { queue: parent.queue }),
       ...(parent.restarts === "" ? {} : { restarts: parent.restarts }),
-    },
+    }),
   };
+}
+
+/** A ConfigMap holds 1 MiB; the rest is left for its keys. */
+const DATA_BYTES_MAX = 1_000_000;
+
+/** Receipts only save requests, so they get the room that everything else leaves. */
+function withReceipts(text: string, data: JsonObject): JsonObject {
+  const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
+  const receipts = fitReceipts(
+    text,
+    sizes.reduce((room, size) => room - size, DATA_BYTES_MAX),
+  );
+  return receipts === "" ? data : { ...data, receipts };
 }
 
 /** Reads what an earlier pass wrote; what is missing or malformed is empty. */
@@ -112,6 +130,7 @@ export function readParent(live: JsonObject): StackParent {
     endedJobs: readEnds(textAt(objectAt(live, "data"), "endedJobs") ?? ""),
     fights: textAt(objectAt(live, "data"), "fights") ?? "",
     offers: textAt(objectAt(live, "data"), "offers") ?? "",
+    receipts: textAt(objectAt(live, "data"), "receipts") ?? "",
     hooks: textAt(objectAt(live, "data"), "hooks") ?? "",
     queue: textAt(objectAt(live, "data"), "queue") ?? "",
     restarts: textAt(objectAt(live, "data"), "restarts") ?? "",

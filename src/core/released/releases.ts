@@ -1,4 +1,3 @@
-import { dequal } from "dequal";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
@@ -74,13 +73,7 @@ interface Causes {
   readonly replicasPath: string | undefined;
 }
 
-/** By what Git wants, the last answer: in a converged pass ownership is not read again. */
-const answers = new WeakMap<
-  JsonObject,
-  { readonly live: JsonObject | undefined; readonly causes: Causes; readonly released: Released }
->();
-
-/** The released paths of one object. The same one while nothing changes that concerns it. */
+/** The released paths of one object. */
 export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): Released {
   const rules = grounds.ignore.filter((rule) => isFor(rule, object.id, grounds.nowMs));
   const scalers = grounds.autoscalers.get(objectKey(object.id)) ?? [];
@@ -93,27 +86,7 @@ export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): 
   if (isNothing && !isUnlisted) return NOTHING_RELEASED;
   const replicasPath = grounds.replicasPaths?.get(kindKey(object.id));
   const causes = { rules, scalers, injected, isUnlisted, replicasPath };
-  const known = answers.get(object.body);
-  if (known?.live === object.live && known !== undefined && areSame(known.causes, causes)) {
-    return known.released;
-  }
-  const released = releasedBy(object, causes);
-  answers.set(object.body, { live: object.live, causes, released });
-  return released;
-}
-
-function areSame(a: Causes, b: Causes): boolean {
-  return (
-    a.isUnlisted === b.isUnlisted &&
-    a.injected.length === b.injected.length &&
-    haveSameItems(a.rules, b.rules) &&
-    a.replicasPath === b.replicasPath &&
-    dequal(a.scalers, b.scalers)
-  );
-}
-
-function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
-  return a.length === b.length && a.every((each, index) => each === b[index]);
+  return releasedBy(object, causes);
 }
 
 function releasedBy(object: ReleasingObject, causes: Causes): Released {

@@ -58,9 +58,6 @@ function contentPlace(template: readonly string[]): readonly string[] {
   return [...template, "metadata", "annotations"];
 }
 
-/** Marks of live workloads that somebody still holds: ownership is read once for each version of an object. */
-const known = new WeakMap<JsonObject, RestartMarks>();
-
 /**
  * The marks on a live workload that are ours: our own Apply entry owns them, or that of an earlier name, or nobody does, as after the
  * list of owners was lost. What only others own is no mark. Where only the one on the template is left, it is the baseline: whoever
@@ -73,8 +70,6 @@ export function readMarks(
   live: JsonObject,
   { names, template }: { readonly names: readonly string[]; readonly template: readonly string[] },
 ): RestartMarks {
-  const before = known.get(live);
-  if (before !== undefined) return before;
   const owned = readOwned(live, names);
   const given = owned(contentPlace(template), CONTROL_PREFIXES.content).map(
     ([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const,
@@ -82,12 +77,10 @@ export function readMarks(
   const seen = owned(SEEN_PLACE, CONTROL_PREFIXES.seen).map(
     ([slot, value]) => [slot, parseMark(textOf(value))] as const,
   );
-  const marks = {
+  return {
     bySlot: new Map([...given, ...seen]),
     uids: new Set(owned(LABEL_PLACE, CONTROL_PREFIXES.source).map(([uid]) => uid)),
   };
-  known.set(live, marks);
-  return marks;
 }
 
 /** Reads members of a map whose names begin with a prefix, without it, as far as they are ours. */

@@ -109,8 +109,8 @@ describeReal("Quiet when converged", () => {
     expect(await versionsOf(targets)).toEqual(before);
   });
 
-  test("B9: a converged pass makes no request; after a restart one dry run for each object, then none", async () => {
-    const { stack, targets } = await openOddStack();
+  test("B9: a converged pass makes no request; a restart dry-runs only a Secret that has no key", async () => {
+    const { stack } = await openOddStack();
     await settle(stack);
     const mark = await auditMark();
     await passes(stack, 5);
@@ -120,11 +120,8 @@ describeReal("Quiet when converged", () => {
     const start = await auditMark();
     expect((await restarted.pass()).inSync).toBe(true);
     const asked = await requestsSince(restarted, start);
-    const objects = [...targets.map(({ name }) => name), `gadgets.${stack.name}.test.lockstep.dev`];
     const dryRuns = asked.filter(({ isDryRun }) => isDryRun);
-    expect(dryRuns.map(({ verb, name, code }) => `${verb} ${name} ${code}`).toSorted()).toEqual(
-      objects.map((name) => `patch ${name} 200`).toSorted(),
-    );
+    expect(dryRuns.map(({ resource }) => resource)).toEqual(["secrets"]);
     const others = asked.filter(
       ({ isDryRun, verb }) => !isDryRun && !["get", "list"].includes(verb),
     );

@@ -43,6 +43,13 @@ describeReal("an agent that is killed", () => {
     await untilVersion(kibana, NEW, second);
     await second.kill();
 
+    const state = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace: stack.agentNamespace,
+      name: `lockstep-${stack.name}`,
+    };
+    await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
     const restart = await auditMark();
     const third = await startAgent(stack);
     await untilLooked(stack, restart, third);
@@ -92,7 +99,7 @@ async function untilVersion(target: Target, version: string, agent: KillableAgen
   );
 }
 
-/** A restarted agent asks by one dry run for each object whether it is as it left it. */
+/** Without receipts, a restarted agent asks by one dry run for each object whether it is as it left it. */
 async function untilLooked(
   { namespace, user }: TestStack,
   mark: number,

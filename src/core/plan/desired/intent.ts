@@ -1,5 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
 import { marksText, placeMarks, type RestartMarks } from "../../restart/marks.ts";
@@ -27,30 +28,24 @@ export interface Stamp {
   readonly digest: Digest;
 }
 
-/** Intents of manifests that are still held by someone: a manifest is labelled and hashed once, not at each look. */
-const intents = new WeakMap<Manifest, { readonly rules: StackRules; readonly intent: Intent }>();
-
 /** The intent of a manifest at a commit, nothing of it released: its body with our labels and the revision annotation. */
 export function buildIntent(manifest: Manifest, stamp: Stamp): Intent {
-  const known = intents.get(manifest);
-  const isSame = known?.rules === stamp.rules && known.intent.revision === stamp.revision;
-  if (isSame) return known.intent;
-  const labelled = labelBody(manifest.body, stamp.rules);
-  const body = stampBody(labelled, stamp.revision, manifest.digest);
-  const hash =
-    known?.rules === stamp.rules ? known.intent.hash : stamp.digest(canonicalText(labelled));
-  const intent: Intent = {
-    body,
-    created: body,
-    expected: body,
-    hash,
-    // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
-    createdHash: manifest.digest === undefined ? hash : stamp.digest(manifest.digest),
-    revision: stamp.revision,
-  };
-  intents.set(manifest, { rules: stamp.rules, intent });
-  return intent;
+  return stampIntent(manifest, stamp.rules, stamp.revision, stamp.digest);
 }
+
+const stampIntent = memoize(
+  (manifest: Manifest, rules: StackRules, revision: string, digest: Digest): Intent => {
+    const body = stampBody(labelBody(manifest.body, rules), revision, manifest.digest);
+    const hash = hashBody(manifest.body, rules, digest);
+    // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
+    const createdHash = manifest.digest === undefined ? hash : digest(manifest.digest);
+    return { body, created: body, expected: body, hash, createdHash, revision };
+  },
+);
+
+const hashBody = memoize((body: JsonObject, rules: StackRules, digest: Digest) =>
+  digest(canonicalText(labelBody(body, rules))),
+);
 
 /** A body with the labels by which an object is ours. */
 export function labelBody(body: JsonObject, rules: StackRules): JsonObject {

@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { memoize } from "../../base/memoize.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -52,13 +53,11 @@ export function carriesWanted({
 /** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
 export function isSettledByOthers(item: ObjectCase | undefined): boolean {
   if (item?.live === undefined || !isLeftAlone(item)) return false;
-  const known = answers.get(item) ?? carriesManifest(item.live, item.wanted.expected);
-  answers.set(item, known);
-  return known;
+  return carriesExpected(item.live, item.wanted.expected);
 }
 
-/** Of cases that somebody still holds: each edge to an object asks again. */
-const answers = new WeakMap<ObjectCase, boolean>();
+/** Every edge to an object asks again. */
+const carriesExpected = memoize(carriesManifest);
 
 /** Nothing of it is written, whatever Git wants. */
 export function isLeftAlone({ mode, skipping }: ObjectCase): boolean {

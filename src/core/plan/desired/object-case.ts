@@ -98,7 +98,11 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const owner = ownerOf({ key, live, memory: remembered }, look);
   const mode = modeOf(manifest, look.rules);
   const released = findReleased({ id: manifest.id, body: manifest.body, live }, grounds);
-  const { intent: wanted, lints, ...own } = releaseWanted(manifest, look, { live, released });
+  const {
+    intent: wanted,
+    lints,
+    hasOwnedReleases,
+  } = releaseWanted(manifest, look, { live, released });
   const takeOver = findTakeOver(manifest, { live, owner, memory: remembered }, look);
   const revision = findAppliedRevision({ live, owner, memory: remembered }, look);
   const digest = appliedDigestOf(live) ?? remembered.appliedDigest;
@@ -125,7 +129,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     lastApplied: lastApplied ?? { kind: "none" },
     released,
     lints,
-    hasOwnedReleases: own.hasOwnedReleases,
+    hasOwnedReleases,
     ended,
     isPending: ended === undefined && isOtherThan(wanted, { live, lastApplied, mode }),
     isRecreated: memory.uid !== "" && uidIfAny(live) !== memory.uid,
@@ -253,7 +257,7 @@ function findLastApplied(
       ? revision === look.desired.revision
       : seen.digest === manifest.digest;
   const earlier = isCurrent
-    ? manifestAt(manifest, revision, look)
+    ? manifest
     : look.earlier.get(manifestAtKey(key, revision, seen.digest));
   if (earlier === undefined) return undefined;
   if (earlier === "unreachable") return { kind: "unreachable", revision };
@@ -266,16 +270,6 @@ function findLastApplied(
   const { rules, digest } = look;
   const { intent } = releaseIntent(earlier, { rules, revision, digest }, seen);
   return { kind: "known", intent };
-}
-
-const earlierCopies = new WeakMap<Manifest, Manifest>();
-
-/** Intents are cached per manifest and revision, so an unchanged manifest needs a copy for the revision that applied it. */
-function manifestAt(manifest: Manifest, revision: string, { desired }: Look): Manifest {
-  if (revision === desired.revision) return manifest;
-  const copy = earlierCopies.get(manifest) ?? { ...manifest };
-  earlierCopies.set(manifest, copy);
-  return copy;
 }
 
 function isCarrying(lastApplied: LastApplied | undefined, wanted: Intent): boolean {

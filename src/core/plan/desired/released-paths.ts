@@ -21,15 +21,6 @@ export interface ReleasedIntent {
   readonly hasOwnedReleases: boolean;
 }
 
-interface Known {
-  readonly live: JsonObject | undefined;
-  readonly released: Released;
-  readonly made: ReleasedIntent;
-}
-
-/** Made once for each version of the live object and its released paths: then equal intents are the same one. */
-const releasedIntents = new WeakMap<Intent, Known>();
-
 /** The intent of a manifest at a commit, minus the paths that are released on the live object. */
 export function releaseIntent(
   manifest: Manifest,
@@ -41,11 +32,7 @@ export function releaseIntent(
   if (released.paths.length === 0 && released.atomic.length === 0) {
     return { intent: whole, lints: [], hasOwnedReleases: false };
   }
-  const known = releasedIntents.get(whole);
-  if (known?.live === live && known?.released === released) return known.made;
-  const made = makeReleased(manifest, stamp, { ...object, whole });
-  releasedIntents.set(whole, { live, released, made });
-  return made;
+  return makeReleased(manifest, stamp, { live, released, whole });
 }
 
 function makeReleased(

@@ -1,7 +1,9 @@
+import type { Digest } from "../../base/digest.ts";
+import { memoize } from "../../base/memoize.ts";
 import { isCertainlyAdded } from "../../drift/certain-additions.ts";
 import type { DriftInput, FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
-import { type DriftFinding, findDrift } from "../../drift/finding.ts";
+import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
 import { isJsonEqual, type JsonObject } from "../../object/json.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
@@ -20,6 +22,7 @@ import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry, guardBody, probeBody } from "../desired/request-body.ts";
 import type { Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
 import { NO_READINGS, readVersions } from "./api-versions.ts";
+import { receiptKindOf } from "./receipt.ts";
 
 /** What one look found out about the drift of one live object. */
 export interface DriftDecision {
@@ -74,7 +77,7 @@ export function decideDrift(item: ObjectCase, live: JsonObject, world: World): D
   if (judgement === "stale") return { ...NO_DRIFT, isUnsettled: true };
   const applied =
     typeof judgement === "object" && judgement.kind === "applied" ? judgement.object : undefined;
-  const searched = findWithAnswers({ ...driftInput(seen), applied }, seen);
+  const searched = findWithAnswers(driftInput(seen, applied), seen);
   if (searched === "asking") return { ...NO_DRIFT, isAsking: true };
   const { found: differences, ignored, letBe, readings } = searched;
   const found = differences.filter((each) =>
@@ -153,6 +156,8 @@ function judge(seen: Base): Judgement {
   if (item.lastApplied.kind !== "known") return "unknown";
   const present = { intentHash: base.hash, ownedDigest: ownedDigest(live, world.look) };
   if (isJsonEqual(item.memory.verified ?? null, present)) return "verified";
+  const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
+  if (world.look.hasReceipt?.(verification) === true) return "verified";
   const answer = answerDryRun(seen);
   if (answer === undefined) return "asking";
   if (answer.kind === "accepted") return { kind: "applied", object: answer.object };
@@ -176,22 +181,15 @@ type Judgement =
   | { readonly kind: "applied"; readonly object: JsonObject }
   | { readonly kind: "refused"; readonly refusal: WriteRefusal };
 
-/** Digests of live objects that somebody still holds: ownership is walked once for each version of an object. */
-const digests = new WeakMap<JsonObject, string>();
-
 /** The digest of the values that our Apply entry owns in a live object; empty when we own nothing. */
 export function ownedDigest(live: JsonObject, look: Pick<Look, "digest" | "rules">): string {
-  const known = digests.get(live);
-  if (known !== undefined) return known;
-  const made = digestOwned(live, look);
-  digests.set(live, made);
-  return made;
+  return digestOwned(live, look.rules.manager, look.digest);
 }
 
-function digestOwned(live: JsonObject, { digest, rules }: Pick<Look, "digest" | "rules">): string {
-  const own = ownEntryOf(live, rules.manager);
+const digestOwned = memoize((live: JsonObject, manager: string, digest: Digest): string => {
+  const own = ownEntryOf(live, manager);
   return own === undefined ? "" : digest(ownedText(live, own));
-}
+});
 
 interface Base {
   readonly item: ObjectCase;
@@ -220,44 +218,22 @@ function answerDryRun({
   return answer;
 }
 
-function driftInput({ item, base, live, world }: Base): DriftInput {
+function driftInput(
+  { item, base, live, world }: Base,
+  applied: JsonObject | undefined,
+): DriftInput {
   const { rules } = world.look;
   return {
     id: item.manifest.id,
     live,
     intent: item.lastApplied.kind === "lost" ? "unknown" : base.body,
+    applied,
     pending: item.wanted.body,
     rules,
     neverTouched: { revert: rules.revertPaths, labels: rules.skipLabels },
     released: item.released.paths,
     created: item.wanted.created,
   };
-}
-
-/** Findings without a dry run or a probe: in a converged pass each object is judged once for each of its versions. */
-const findings = new WeakMap<
-  JsonObject,
-  { readonly grounds: FindingGrounds; readonly finding: DriftFinding }
->();
-
-/** An intent is the same one as long as the released paths of the object are. */
-interface FindingGrounds {
-  readonly kind: ObjectCase["lastApplied"]["kind"];
-  readonly base: Intent;
-  readonly wanted: Intent;
-}
-
-function findDriftOnce(input: DriftInput, grounds: FindingGrounds): DriftFinding {
-  if (input.applied !== undefined) return findDrift(input);
-  const known = findings.get(input.live);
-  if (known !== undefined && areSame(known.grounds, grounds)) return known.finding;
-  const finding = findDrift(input);
-  findings.set(input.live, { grounds, finding });
-  return finding;
-}
-
-function areSame(a: FindingGrounds, b: FindingGrounds): boolean {
-  return a.kind === b.kind && a.base === b.base && a.wanted === b.wanted;
 }
 
 /**
@@ -268,7 +244,7 @@ function findWithAnswers(
   input: DriftInput,
   { item, base, live, world }: Base,
 ): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | "asking" {
-  const first = findDriftOnce(input, { kind: item.lastApplied.kind, base, wanted: item.wanted });
+  const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
   const ignored = [...first.ignored, ...reported.map(({ drift }) => drift)];
   // The first sync applies all of Git, except values that a known operator manages.

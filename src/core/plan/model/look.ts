@@ -9,6 +9,7 @@ import type { SeenHistory } from "../../drift/seen-edits.ts";
 import type { Association } from "../../graph/associations/catalogue.ts";
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Graph } from "../../graph/model/edge.ts";
+import type { ReceiptCheck, Verification } from "../../inventory/receipts.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -163,6 +164,8 @@ export interface Look {
   /** By the key of the question: objects as they read at another API version than the one that is followed. */
   readonly versions: ReadonlyMap<string, Sighting>;
   readonly memory: ReadonlyMap<ObjectKey, ObjectMemory>;
+  /** Whether an earlier run of the agent verified an object with these very values. */
+  readonly hasReceipt?: ReceiptCheck;
 }
 
 export type EarlierManifest = Manifest | "lost" | "unreachable";
@@ -212,6 +215,8 @@ export interface WriteRefusal {
 export interface ObjectMemory {
   /** Hash of the intent that the live object was last found to carry, and the digest of the owned values then. */
   readonly verified: { readonly intentHash: string; readonly ownedDigest: string } | undefined;
+  /** How `verified` may be stored. */
+  readonly receipt?: Verification["receipt"];
   /** uid when last applied or verified. */
   readonly uid: string;
   /** The commit at which the intent was last applied, for an object that is gone meanwhile. */
@@ -258,6 +263,7 @@ export const LOST_RACES_MAX = 3;
 
 export const NO_MEMORY: ObjectMemory = {
   verified: undefined,
+  receipt: undefined,
   uid: "",
   appliedRevision: "",
   appliedDigest: undefined,

@@ -103,7 +103,7 @@ export interface ObjectPlan {
   readonly appliedRevision: string;
   readonly takesOver: readonly string[];
   /** The step changes the pod template; left out where that is not known, or nothing of it runs. */
-  readonly restartsPods?: boolean;
+  readonly restartsPods?: boolean | undefined;
   readonly refusal: WriteRefusal | undefined;
   readonly cause: StallCause | undefined;
   readonly mode: ChosenMode;

@@ -11,6 +11,7 @@ import { readVersions, type VersionReading } from "../../rollout/versions/runnin
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
 import { type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
+import { learnReceiptKind } from "../drift/receipt.ts";
 import { isRevertAsked } from "../drift/revert.ts";
 import type { Look, ObjectMemory, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
@@ -55,7 +56,7 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
         includesRights: rules.offersRights,
       }),
     ),
-    ...(rolls === undefined ? {} : { restartsPods: rolls }),
+    restartsPods: rolls,
     version: describeVersions(item, versions, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     takesOver: takeOverFrom(item, decision, rules),
@@ -70,7 +71,7 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
     waitsForLook: decision.waitsForLook && isWritable(item),
     isUnsettled: decision.drift.isUnsettled,
     lookAgainAtMs: findLookAgain(item, [phase, fight, pace]),
-    learned: learnLook(item, { ...decision, ...learned }, world.look),
+    learned: learnLook(item, decision, learned, world.look),
   };
 }
 
@@ -114,23 +115,25 @@ function describeVersions(
 /** What this look taught. */
 function learnLook(
   item: ObjectCase,
-  decision: Decision & Pick<ObjectMemory, "progress" | "fights" | "restarts">,
+  decision: Decision,
+  timed: Pick<ObjectMemory, "progress" | "fights" | "restarts">,
   { rules, nowMs }: Look,
 ): ObjectMemory {
   return {
     ...item.memory,
     verified: decision.drift.verified,
+    receipt: learnReceiptKind(item, decision.drift),
     uid: uidOfLasting(item),
     appliedDigest: appliedDigestOf(lastingOf(item)) ?? item.memory.appliedDigest,
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.memory.preflight,
-    progress: decision.progress,
+    progress: timed.progress,
     ended: rememberEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
     heardRevert: typeof item.request?.scope === "object" ? item.request.scope.manager : "",
     refused: decision.refusal === undefined ? undefined : item.memory.refused,
-    fights: decision.fights,
-    restarts: decision.restarts,
+    fights: timed.fights,
+    restarts: timed.restarts,
     sourcesChangedAtMs: findChangeTime(item, nowMs),
     notedSources: item.restart.noted,
   };

@@ -30,6 +30,7 @@ describe("the stack's parent", () => {
       offers: "",
       queue: "",
       hooks: "",
+      receipts: "",
       restarts: "",
       suspension: undefined,
     };
@@ -66,6 +67,7 @@ describe("the stack's parent", () => {
       offers: fc.string(),
       queue: fc.string(),
       hooks: fc.string(),
+      receipts: fc.string(),
       restarts: fc.string(),
       endedJobs: fc
         .dictionary(
