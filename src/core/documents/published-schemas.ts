@@ -124,6 +124,7 @@ const object = z.object({
         "NotUnderstood",
         "OtherAgent",
         "Unmarked",
+        "Unprotected",
         "Hook",
         "RestartDue",
         "RestartsSlowed",

@@ -178,6 +178,7 @@ export interface ConditionStatus {
     | "NotUnderstood"
     | "OtherAgent"
     | "Unmarked"
+    | "Unprotected"
     | "Hook"
     | "RestartDue"
     | "RestartsSlowed";

@@ -73,7 +73,7 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
     case "unreachable":
       return `${what} cannot be read: these objects are held until the repository is reachable`;
     case "lost":
-      return `${what} is no longer in the repository: drift on these objects cannot be distinguished from changes in Git, so they are reapplied; push that commit again to have the drift reported`;
+      return `${what} is no longer in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; push that commit again to have the drift reported`;
   }
 }
 

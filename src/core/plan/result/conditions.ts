@@ -1,5 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
+import { shortCommit } from "../../base/text.ts";
 import type { ConditionStatus } from "../../documents/status-document.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -36,6 +37,7 @@ export function describeConditions(
     ...misreadConditions(item),
     ...otherAgentConditions(item),
     ...unmarkedConditions(item, decision),
+    ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, look),
   ];
 }
@@ -75,6 +77,17 @@ function unmarkedConditions(item: ObjectCase, decision: Decision): readonly Cond
   const message =
     "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
   return [{ type: "Unmarked", message }];
+}
+
+/** Drift is reverted to the last applied state. Without that, only the pending change could undo an edit. */
+function unprotectedConditions(
+  { lastApplied, mode }: ObjectCase,
+  { blockers, refusal }: Decision,
+): readonly Condition[] {
+  const isHeld = blockers.length > 0 || refusal !== undefined;
+  if (lastApplied.kind !== "lost" || mode.mode !== "enforce" || !isHeld) return [];
+  const message = `edits are not reverted until its pending change is applied, because its last applied state cannot be rebuilt from commit ${shortCommit(lastApplied.revision)}; if that commit was removed, push it again`;
+  return [{ type: "Unprotected", message }];
 }
 
 function requestConditions(item: ObjectCase, decision: Decision): readonly Condition[] {

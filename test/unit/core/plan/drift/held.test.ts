@@ -25,11 +25,26 @@ describe("planPass, an object whose change is held stays protected", () => {
     const { asked, lines } = decide(
       lookOf({ git: [held], before: [beta], live: [byKubectl(old)], seen: none }),
     );
-    const told = "changed /data/x by kubectl-edit open";
+    const told = "Unprotected + changed /data/x by kubectl-edit open";
     expect({ asked, lines }).toEqual({
       asked: [],
       lines: [`hold ConfigMap/shop/a: ${blocker} + ${told} [DelayingChanges]`],
     });
+  });
+
+  test("unless its applied commit is lost: then it says so while it is held", () => {
+    const [whileHeld, whenFree] = [held, a].map(
+      (each) =>
+        decide(lookOf({ git: [each], before: "lost", live: [old], seen: none })).plan.objects[0]
+          ?.conditions,
+    );
+    expect(whileHeld).toEqual([
+      {
+        type: "Unprotected",
+        message: expect.stringMatching(/edits are not reverted.*commit 1111111/),
+      },
+    ]);
+    expect(whenFree).toEqual([]);
   });
 
   test.each([
