@@ -11,6 +11,7 @@ import { FakeLedger } from "../support/agent/fake-ledger.ts";
 import { FakeSource } from "../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
 import { digest } from "../support/plan/look-builder.ts";
+import { CheckedPlanner } from "./checked-planner.ts";
 import type { Commit } from "./commit.ts";
 import type { SimObject } from "./sim-object.ts";
 import { Killed, type SimPort } from "./sim-port.ts";
@@ -85,8 +86,11 @@ export function startAgent(
     sha256: (text) => hash("sha256", text, "base64url"),
     openSibling: () => source,
   });
+  const planner = new CheckedPlanner(source);
   const stack = new Reconciler(setup, new StackRegistry(), {
     checkOut: async (commit) => source.checkOut(commit),
+    planner,
+    summarizer: planner,
     readManifests: async (commit) => {
       const result = source.checkOut(commit);
       return result.ok ? result.value.desired.manifests : [];

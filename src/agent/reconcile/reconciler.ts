@@ -5,6 +5,7 @@ import type { Look } from "../../core/plan/model/look.ts";
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import { isAtRest } from "../../core/status/rest.ts";
+import type { StatusSummarizer } from "../../core/status/summary.ts";
 import { findAwaited } from "../../core/status/waits.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
@@ -54,6 +55,7 @@ interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
   readonly planner?: Pick<Planner, "plan">;
+  readonly summarizer?: Pick<StatusSummarizer, "summarize">;
 }
 
 type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
@@ -132,7 +134,7 @@ export class Reconciler {
     this.pullRequests = new PullRequestPublisher(this, this.reports);
     this.commitStatuses = new CommitStatusPublisher(this);
     this.recorder = new Recorder(this);
-    this.#status = new StatusTracker(this);
+    this.#status = new StatusTracker(this, overrides.summarizer);
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }
