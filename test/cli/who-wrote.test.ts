@@ -95,9 +95,9 @@ describe("`drift` and `blame`", () => {
       { id: "nonsense", code: 2, says: /invalid object ID; expected Kind\[\.group\]\// },
       { id: "Deployment.apps/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
       {
-        id: "Deployment/shop/web",
+        id: "deplo/shop/web",
         code: 2,
-        says: /with its API group, as shown by lockstep graph/,
+        says: /has no such resource type/,
       },
       { id: "Gadget.example.org/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
       {

@@ -28,7 +28,7 @@ describe.each(PAGES)("%s", (page) => {
 
   test("the command line accepts its lockstep commands", () => {
     const shell = codeBlocks(page, "console", "sh", "bash").join("");
-    const rejected = captures(shell, /^(?:\$ )?lockstep ([^#|\n]+)/gm).filter((line) => {
+    const rejected = captures(shell, /^(?:\$ )?lockstep ([^#|>\n]+)/gm).filter((line) => {
       const words = captures(line, /("[^"]*"|\S+)/g).map((word) => word.replaceAll('"', ""));
       return !parseArguments(words, "0.0.0").ok;
     });

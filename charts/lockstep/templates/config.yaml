@@ -6,7 +6,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Values.name }}.config
+  name: {{ .Values.name }}-agent.config
   namespace: {{ .Release.Namespace | quote }}
   {{- include "lockstep.labels" . | nindent 2 }}
 data:

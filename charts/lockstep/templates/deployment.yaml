@@ -77,7 +77,7 @@ spec:
       volumes:
         - name: config
           configMap:
-            name: {{ .Values.name }}.config
+            name: {{ .Values.name }}-agent.config
         - name: work
           emptyDir:
             sizeLimit: 2Gi

@@ -5,7 +5,7 @@ metadata:
   {{- with .Values.serviceAccountAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
-{{- $name := printf "%s:%s" .Release.Namespace .Values.name }}
+{{- $name := printf "%s-agent:%s" .Values.name .Release.Namespace }}
 {{- range $namespace, $rules := merge (dict "" .Values.rbac.cluster) .Values.rbac.namespaces }}
 {{- if $rules }}
 {{- $kind := ternary "ClusterRole" "Role" (empty $namespace) }}

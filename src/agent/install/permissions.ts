@@ -27,8 +27,6 @@ type Kind = Pick<ObjectId, "group" | "kind">;
 export interface StackContent {
   readonly stack: StackConfig;
   readonly desired: Pick<Desired, "manifests" | "graph">;
-  /** What the state ConfigMap records. */
-  readonly inventory: { readonly kinds: readonly string[]; readonly namespaces: readonly string[] };
   /** Objects of the stack that are no longer in Git. */
   readonly leaving: readonly ObjectId[];
 }
@@ -77,10 +75,13 @@ export function permissionsOf(
       ...grantNeeds(each),
     ]),
     ...references,
-    ...inventoryNeeds(content),
+    ...orphanNeeds(content),
     ...dependencyNeeds(content),
   ];
-  return { agent: expand([...own, ...objects], resources), tenant: [] };
+  if (stack.serviceAccount === undefined)
+    return { agent: expand([...own, ...objects], resources), tenant: [] };
+  own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
+  return { agent: expand(own, resources), tenant: expand(objects, resources) };
 }
 
 /** Names come from Git, and must not become wildcards. */
@@ -156,7 +157,7 @@ function objectNeeds(manifest: Manifest, stack: StackConfig): readonly Need[] {
   const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
   const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
-    { ...id, name: "", verbs: READ },
+    ...readNeeds(id),
     { ...id, name: isNamed ? id.name : "", verbs: writes },
     { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
   ];
@@ -220,22 +221,20 @@ function grantNeeds({ id, body }: Manifest): readonly Need[] {
   return kind && name ? [{ ...id, kind, name, verbs: ["bind"], isOptional: true }] : [];
 }
 
-/** The inventory lists kinds and namespaces separately, so the agent looks for every kind in every namespace. */
-function inventoryNeeds({ stack, desired, inventory, leaving }: StackContent): readonly Need[] {
-  const ids = desired.manifests.map(({ id }) => id);
-  const kinds = new Set([...ids.map(kindKey), ...inventory.kinds]);
-  const namespaces = new Set(
-    [...ids.map(({ namespace }) => namespace), ...inventory.namespaces].filter(Boolean),
-  );
-  return [
-    ...[...kinds].flatMap((kind) =>
-      [...namespaces].map((namespace) => ({ ...parseKind(kind), namespace, verbs: WATCH })),
-    ),
-    ...leaving.flatMap((id) => [
-      { ...id, verbs: ["get", ...deleteVerbs(id, stack)] },
-      { ...id, name: "", verbs: WATCH },
-    ]),
-  ];
+/** Without these, installing again right after a commit would take away the permission to prune. */
+function orphanNeeds({ stack, leaving }: StackContent): readonly Need[] {
+  return leaving.flatMap((id) => [...readNeeds(id), { ...id, verbs: deleteVerbs(id, stack) }]);
+}
+
+/** A cluster-scoped object can be watched by name, but then a restarted agent cannot find it as an orphan. */
+function readNeeds(id: ObjectId): readonly Need[] {
+  const wholeKind = { ...id, name: "", verbs: READ };
+  return id.namespace === ""
+    ? [
+        { ...id, verbs: READ },
+        { ...wholeKind, isOptional: true },
+      ]
+    : [wholeKind];
 }
 
 function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {

@@ -115,7 +115,7 @@ function showUnknown(
   if (refusal !== undefined) return showRefusal(command, refusal, outside);
   if (problems.length > 0) return showProblems(command, problems, outside);
   const what = "not found in the cluster or in Git";
-  const expected = `an object managed by ${stacks}, with its API group, as shown by lockstep graph`;
+  const expected = `an object managed by ${stacks}, as shown by lockstep graph`;
   return showProblems(command, [problemOf(command, what, expected)], outside);
 }
 

@@ -48,7 +48,7 @@ export async function checkOutForCluster(
     resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
   );
   return checkOutTip(stack, config, outside, {
-    variables: await new VariableSources(stack, inspector.cluster).read(),
+    variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
     source: outside.openSource(config, stack),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),

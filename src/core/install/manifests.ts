@@ -35,8 +35,8 @@ export function installManifests(install: Installation): readonly JsonObject[] {
     {
       apiVersion: "v1",
       kind: "ConfigMap",
-      // Names that start with "lockstep-" belong to the state of stacks.
-      metadata: { ...metadata, name: `${name}.config` },
+      // The prefix keeps tenants out, and the dot avoids the name of any stack's state ConfigMap.
+      metadata: { ...metadata, name: `${name}-agent.config` },
       data: { "agent.config.yaml": stringify(config, { compat: "yaml-1.1" }) },
     },
     { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
@@ -92,7 +92,7 @@ function roleOf(
 ): readonly JsonObject[] {
   const apiVersion = `${RBAC_GROUP}/v1`;
   const kind = scope === "" ? "ClusterRole" : "Role";
-  const name = `${install.namespace}:${install.name}`;
+  const name = `${install.name}-agent:${install.namespace}`;
   const metadata = {
     name,
     ...(scope === "" ? {} : { namespace: scope }),
@@ -147,7 +147,7 @@ function podOf(install: Installation): JsonObject {
     },
     containers: [container],
     volumes: [
-      { name: "config", configMap: { name: `${install.name}.config` } },
+      { name: "config", configMap: { name: `${install.name}-agent.config` } },
       { name: "work", emptyDir: { sizeLimit: "2Gi" } },
       ...(hasSecret ? [{ name: "credentials", secret: { secretName } }] : []),
     ],

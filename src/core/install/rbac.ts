@@ -37,9 +37,8 @@ export function minimalPermissions(permissions: readonly Permission[]): readonly
 export function rulesByNamespace(
   permissions: readonly Permission[],
 ): ReadonlyMap<string, readonly JsonObject[]> {
-  const sorted = minimalPermissions(permissions).toSorted((a, b) =>
-    compareText(keyOf(a), keyOf(b)),
-  );
+  const granted = permissions.map((each) => ({ ...each, isOptional: false }));
+  const sorted = minimalPermissions(granted).toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
   const byNamespace = groupBy(sorted, ({ namespace }) => namespace);
   return new Map([...byNamespace].map(([namespace, all]) => [namespace, rulesOf(all)]));
 }

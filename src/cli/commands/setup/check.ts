@@ -150,6 +150,15 @@ async function checkPermissions(
       );
     }),
   ];
+  for (const { stack, tenant } of needs) {
+    const { name, serviceAccount } = stack;
+    if (serviceAccount === undefined) continue;
+    findings.push(
+      await attempt({ check: "permissions", stack: name }, async () =>
+        review(tenant, userOf(serviceAccount), inspector),
+      ),
+    );
+  }
   return findings;
 }
 

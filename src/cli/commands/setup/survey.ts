@@ -27,7 +27,7 @@ export async function localConfig(config: AgentConfig, outside: Outside): Promis
   };
 }
 
-/** Renders a stack as the agent would, and reads its inventory. @throws {AgentError} */
+/** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
 export async function surveyStack(
   stack: StackConfig,
   config: AgentConfig,
@@ -43,18 +43,13 @@ export async function surveyStack(
   const states = [...(await cluster.readMany(refs)).values()].flatMap((each) =>
     each.kind === "present" ? [readParent(each.object)] : [],
   );
-  const scopes = states.map(({ scope }) => scope);
   const { desired } = checked.value;
   const inGit = new Set<string>(desired.manifests.map(({ id }) => objectKey(id)));
   const leaving = states
     .flatMap(({ status }) => readStatus(status) ?? [])
     .flatMap(({ objects, orphans }) => [...objects, ...orphans])
     .flatMap(({ id }) => (inGit.has(id) ? [] : (parseObjectId(id) ?? [])));
-  const inventory = {
-    kinds: scopes.flatMap(({ kinds }) => kinds),
-    namespaces: scopes.flatMap(({ namespaces }) => namespaces),
-  };
-  return { ok: true, value: { stack, desired, inventory, leaving } };
+  return { ok: true, value: { stack, desired, leaving } };
 }
 
 /** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */

@@ -32,7 +32,6 @@ function granted({ settings = {}, inGit = [], targets = [], leaving = [] }) {
   const content = {
     stack: config.stacks[0],
     desired,
-    inventory: { kinds: [], namespaces: [] },
     leaving: leaving.map(parseObjectId),
   };
   return minimalPermissions(permissionsOf(content, config.agent, RESOURCES).agent).map(
@@ -43,6 +42,11 @@ function granted({ settings = {}, inGit = [], targets = [], leaving = [] }) {
 const CLAIM = ["PersistentVolumeClaim/shop/data"];
 
 test.each([
+  [
+    { inGit: ["Secret/shop/db", "ConfigMap/kube-system/a"] },
+    "list shop/secrets/",
+    "list kube-system/secrets/",
+  ],
   [{ inGit: ["Secret/shop/db"] }, "delete shop/secrets/", "list /secrets/"],
   [{ inGit: CLAIM }, "patch shop/persistentvolumeclaims/", "delete shop/persistentvolumeclaims/"],
   [
