@@ -192,8 +192,9 @@ describeReal("limited rights", () => {
     );
     expect(waiting.errors).toContain("reserved for the agent");
     expect(textAt(await admin().get(targetIn(bank, vault)), "data", "pin")).toBe("bank-only");
-    for (const object of [...gated, settings("planted", {})])
+    for (const object of [...gated, settings("planted", {})]) {
       expect(await admin().find(targetIn(shop, object))).toBeUndefined();
+    }
     expect(
       JSON.stringify([crossed, waiting, await git(place.repository, ["log", "--all", "-p"])]),
     ).not.toContain("bank-only");

@@ -25,19 +25,17 @@ async function startStacks({ isWideForbidden = false } = {}) {
     beforeList: async (): Promise<unknown> => undefined,
   };
   const { client } = await startScriptedApi((request, response) => {
-    if (isWideForbidden && !request.url?.includes("%3D"))
+    if (isWideForbidden && !request.url?.includes("%3D")) {
       sendJson(response, { status: 403, body: {} });
-    else if (request.url?.includes("watch=true")) {
+    } else if (request.url?.includes("watch=true")) {
       response.flushHeaders();
       server.watches.push(response);
     } else {
-      void server
-        .beforeList()
-        .then(() =>
-          sendJson(response, {
-            body: { metadata: { resourceVersion: server.version }, items: [] },
-          }),
-        );
+      void server.beforeList().then(() =>
+        sendJson(response, {
+          body: { metadata: { resourceVersion: server.version }, items: [] },
+        }),
+      );
     }
   });
   const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });

@@ -45,8 +45,9 @@ export function openPool(
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {
-  if (proxy.trim() === "" || bypassesProxy(origin, noProxy))
+  if (proxy.trim() === "" || bypassesProxy(origin, noProxy)) {
     return new Pool(origin.origin, options);
+  }
   const url = parseProxy(proxy);
   if (url === undefined) throw new InvalidProxyError();
   return new ProxyAgent({ ...options, uri: url.href, requestTls: options.connect });

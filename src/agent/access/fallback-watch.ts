@@ -53,8 +53,9 @@ export class FallbackWatch implements Following {
 
   state(): FollowingState {
     const version = this.#version;
-    if (this.#worst === undefined && this.#whole !== undefined)
+    if (this.#worst === undefined && this.#whole !== undefined) {
       return { ...this.#whole.state(), version };
+    }
     return {
       kind: "synced",
       reason: "",
@@ -71,8 +72,13 @@ export class FallbackWatch implements Following {
 
   /** Call this when the parts may have changed. */
   rescope(): void {
-    if (this.#worst !== undefined || this.#whole === undefined || isForbidden(this.#whole.state()))
+    if (
+      this.#worst !== undefined ||
+      this.#whole === undefined ||
+      isForbidden(this.#whole.state())
+    ) {
       this.#changed(undefined);
+    }
   }
 
   relist(): void {
@@ -104,6 +110,9 @@ export class FallbackWatch implements Following {
   #update(): void {
     const isSplit = this.#whole === undefined || isForbidden(this.#whole.state());
     this.#watchParts(isSplit ? this.#options.findParts() : []);
+    if (this.#parts.size === 0 && this.#options.mayWatchAll) {
+      this.#whole ??= this.#watch(this.selection);
+    }
     const states = [...this.#parts.values()].map((watch) => watch.state());
     this.#worst =
       states.find(({ kind }) => kind === "syncing") ??
@@ -147,8 +156,9 @@ export class FallbackWatch implements Following {
     put(this.#edits, key, from.edits?.get(key));
     put(this.#gone, key, from.gone.get(key));
     const [oldest] = this.#gone.keys();
-    if (oldest !== undefined && this.#gone.size > GONE_PER_PART_MAX * this.#parts.size)
+    if (oldest !== undefined && this.#gone.size > GONE_PER_PART_MAX * this.#parts.size) {
       this.#gone.delete(oldest);
+    }
   }
 }
 

@@ -59,11 +59,12 @@ export class ScopedCluster implements ClusterPort {
     for (const { id } of refs) {
       const kind = kindKey(id);
       this.#inGit.set(kind, (this.#inGit.get(kind) ?? new Set<string>()).add(id.namespace));
-      if (id.namespace === "")
+      if (id.namespace === "") {
         this.#names.set(
           kind,
           (this.#names.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
         );
+      }
     }
     this.#rescope();
   }
@@ -173,20 +174,20 @@ export class ScopedCluster implements ClusterPort {
     return served;
   };
 
-  apply = this.#guard((request: RequestOf<"apply">) => this.#cluster.apply(request));
-  create = this.#guard((request: RequestOf<"create">) => this.#cluster.create(request));
-  probeCreate = this.#guard((request: RequestOf<"probeCreate">) =>
+  apply = this.#guard(async (request: RequestOf<"apply">) => this.#cluster.apply(request));
+  create = this.#guard(async (request: RequestOf<"create">) => this.#cluster.create(request));
+  probeCreate = this.#guard(async (request: RequestOf<"probeCreate">) =>
     this.#cluster.probeCreate(request),
   );
-  patchOwnership = this.#guard((request: RequestOf<"patchOwnership">) =>
+  patchOwnership = this.#guard(async (request: RequestOf<"patchOwnership">) =>
     this.#cluster.patchOwnership(request),
   );
-  delete = this.#guard((request: RequestOf<"delete">) => this.#cluster.delete(request));
-  recordEvent: ClusterPort["recordEvent"] = (event) => this.#cluster.recordEvent(event);
-  readCapabilities: ClusterPort["readCapabilities"] = (isFresh) =>
+  delete = this.#guard(async (request: RequestOf<"delete">) => this.#cluster.delete(request));
+  recordEvent: ClusterPort["recordEvent"] = async (event) => this.#cluster.recordEvent(event);
+  readCapabilities: ClusterPort["readCapabilities"] = async (isFresh) =>
     this.#cluster.readCapabilities(isFresh);
   requestCounts: ClusterPort["requestCounts"] = () => this.#cluster.requestCounts();
-  close: ClusterPort["close"] = () => this.#cluster.close();
+  close: ClusterPort["close"] = async () => this.#cluster.close();
 
   #guard<Request extends { readonly ref: ObjectRef }, Result>(
     send: (request: Request) => Promise<Result>,

@@ -42,8 +42,9 @@ export class AccessPolicy {
   denyWrite(id: ObjectId): string | undefined {
     const kinds = this.#stack.allow?.kinds ?? [];
     const kind = kindKey(id);
-    if (kinds.length > 0 && !kinds.includes(kind))
+    if (kinds.length > 0 && !kinds.includes(kind)) {
       return `kind ${kind} is not in the stack's allow.kinds`;
+    }
     if (kind === "Namespace") return this.#denyPlace({ ...id, namespace: id.name, name: "" });
     if (id.namespace === "" && this.namespaces.length > 0 && kinds.length === 0) {
       return `the cluster-scoped kind ${kind} is not in the stack's allow.kinds`;
@@ -65,8 +66,9 @@ export class AccessPolicy {
 
   #denyPlace(id: ObjectId): string | undefined {
     if (id.namespace === "") return undefined;
-    if (!this.allowsNamespace(id.namespace))
+    if (!this.allowsNamespace(id.namespace)) {
       return `namespace ${id.namespace} is not in the stack's allow.namespaces`;
+    }
     return this.#isReserved(id) ? "the name is reserved for the agent" : undefined;
   }
 
@@ -74,8 +76,9 @@ export class AccessPolicy {
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
     if (id.namespace !== agent.namespace) return false;
-    if (isTenant(this.#stack))
+    if (isTenant(this.#stack)) {
       return ["lockstep", agent.name].some((name) => `${id.name}-`.startsWith(`${name}-`));
+    }
     const suffix = id.kind === "Secret" ? "-inputs" : "";
     return (
       STATE_KINDS.has(kindKey(id)) &&

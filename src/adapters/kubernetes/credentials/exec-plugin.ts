@@ -60,8 +60,9 @@ export async function runExecPlugin(
     cluster: exec["provideClusterInfo"] === true ? clusterInfo(cluster.fields, ca) : undefined,
   };
   const env = { ...options.host?.env };
-  for (const entry of listAt(exec, "env"))
+  for (const entry of listAt(exec, "env")) {
     env[textAt(entry, "name") ?? ""] = textAt(entry, "value") ?? "";
+  }
   env["KUBERNETES_EXEC_INFO"] = JSON.stringify({
     kind: "ExecCredential",
     apiVersion: exec["apiVersion"],
@@ -134,12 +135,13 @@ async function run(
       timer = setTimeout(fail, timeoutMs, `did not finish within ${timeoutMs / 1000}s`);
       child.on("error", (error) => {
         if (error.name === "AbortError") fail("was stopped before it finished");
-        else
+        else {
           reject(
             installHint === undefined
               ? error
               : new Error(`${error.message}; ${installHint.replaceAll(/\s+/g, " ")}`),
           );
+        }
       });
       child.on("close", (code, killedBy) => {
         if (code === 0) resolve(Buffer.concat(chunks).toString());

@@ -143,8 +143,9 @@ function mergeEntries(
   for (const { fields, folder } of files) {
     for (const entry of listAt(fields, `${kind}s`)) {
       const name = textAt(entry, "name");
-      if (name !== undefined && !merged.has(name))
+      if (name !== undefined && !merged.has(name)) {
         merged.set(name, { fields: objectAt(entry, kind) ?? {}, folder });
+      }
     }
   }
   return merged;

@@ -81,8 +81,9 @@ async function getPage(
     ...(request.accept === undefined ? {} : { accept: request.accept }),
   });
   if (answer.status === 410 && next !== "") return "expired";
-  if (answer.status !== 200)
+  if (answer.status !== 200) {
     throw translateRefusal(answer, { what: request.what, isSecret: false });
+  }
   if ("items" in answer.body || "metadata" in answer.body) return answer.body;
   // A proxy's login page or a truncated body must not pass for an empty list.
   throw new ClusterError("unreachable", `${request.what}: the response is not a Kubernetes list`);

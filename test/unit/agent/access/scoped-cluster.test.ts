@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
 import { ScopedCluster } from "../../../../src/agent/access/scoped-cluster.ts";
 import { hasCaughtUp } from "../../../../src/agent/runtime/selections.ts";
-import { AccessPolicy, maySee } from "../../../../src/core/access/policy.ts";
+import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
+import { Siblings } from "../../../../src/agent/siblings/siblings.ts";
+import { AccessPolicy, mayOverlap, maySee } from "../../../../src/core/access/policy.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { parseKind } from "../../../../src/core/object/object-id.ts";
 import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
   CONFIG_MAPS,
   configMap,
@@ -90,4 +93,32 @@ test("each namespace's watch catches up with a write by itself", () => {
   }));
   fast.put(inA);
   expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
+});
+
+test("a tenant learns only the keys of a stack with other rights", async () => {
+  const bank = openFakeStack({ name: "bank" });
+  bank.source.commit({ "a.yaml": configMapText("a", "1") });
+  await bank.stack.source.fetch();
+  await bank.stack.pass();
+  await bank.stack.pass();
+  const registry = new StackRegistry();
+  registry.add("bank", bank.stack);
+  const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
+  const seen = configOf("", "serviceAccount: a").stacks.map((config) => {
+    const [{ keys, manifests, readings }] = new Siblings({ ...setup, config }, registry).describe(
+      new Set(),
+    );
+    return [keys?.size, manifests.length, readings?.size];
+  });
+  expect(seen).toEqual([
+    [1, 1, 1],
+    [1, 0, 0],
+  ]);
+});
+
+test("only stacks with disjoint namespaces are independent", () => {
+  const { stacks } = configOf(
+    ...["a", "a, b", "", "b"].map((each) => `allow: { namespaces: [${each}] }`),
+  );
+  expect(stacks.map((other) => mayOverlap(stacks[0], other))).toEqual([true, true, true, false]);
 });

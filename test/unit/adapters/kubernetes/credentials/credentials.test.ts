@@ -210,23 +210,23 @@ test("an OIDC auth provider supplies its unexpired token", async () => {
   });
 }, 30_000);
 
-describe("an exec plugin beside the kubeconfig", () => {
-  async function withPlugin(script: string, timeoutMs = 10_000) {
-    const folder = await temporaryFolder();
-    await writeFile(join(folder, "plugin"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const path = join(folder, "kubeconfig");
-    const exec =
-      "{ apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never, provideClusterInfo: true }";
-    await writeFile(path, `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]`);
-    const cache = new CredentialCache(async (signal) =>
-      loadCredentials(
-        { kind: "kubeconfig", files: [path], context: undefined },
-        { signal, timeoutMs, host: process },
-      ),
-    );
-    return { folder, cache };
-  }
+async function withPlugin(script: string, timeoutMs = 10_000) {
+  const folder = await temporaryFolder();
+  await writeFile(join(folder, "plugin"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  const path = join(folder, "kubeconfig");
+  const exec =
+    "{ apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never, provideClusterInfo: true }";
+  await writeFile(path, `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]`);
+  const cache = new CredentialCache(async (signal) =>
+    loadCredentials(
+      { kind: "kubeconfig", files: [path], context: undefined },
+      { signal, timeoutMs, host: process },
+    ),
+  );
+  return { folder, cache };
+}
 
+describe("an exec plugin beside the kubeconfig", () => {
   test("gets KUBERNETES_EXEC_INFO, and its token is kept until it expires", async () => {
     vi.setSystemTime("2030-01-01T00:00:00Z");
     onTestFinished(() => void vi.useRealTimers());
