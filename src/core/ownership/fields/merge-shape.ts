@@ -34,7 +34,7 @@ function shapeAt(sets: readonly FieldSet[], isAtomic: boolean): MergeShape {
   const items: FieldNode[] = [];
   let keyNames: readonly string[] | undefined;
   let isSetList = false;
-  for (const node of sets.flatMap((set) => [...set.nodes.values()])) {
+  for (const node of nodesOf(sets)) {
     if (node.element.kind === "field") addTo(fields, node.element.name, node);
     if (node.element.kind === "key") {
       keyNames ??= [...node.element.keys.keys()];
@@ -51,15 +51,24 @@ function shapeAt(sets: readonly FieldSet[], isAtomic: boolean): MergeShape {
   };
 }
 
+function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
+  for (const set of sets) yield* set.nodes.values();
+}
+
 function addTo(fields: Map<string, FieldNode[]>, name: string, node: FieldNode): void {
   const same = fields.get(name);
   if (same === undefined) fields.set(name, [node]);
   else same.push(node);
 }
 
+/** Most places are leaves. */
+const LEAF: MergeShape = shapeAt([], true);
+
 function shapeOfNodes(nodes: readonly FieldNode[]): MergeShape {
-  return shapeAt(
-    nodes.map((node) => node.children),
-    nodes.every(isLeaf),
-  );
+  return nodes.every(isLeaf)
+    ? LEAF
+    : shapeAt(
+        nodes.map((node) => node.children),
+        false,
+      );
 }

@@ -216,8 +216,12 @@ function isOfValue(driftClass: string): boolean {
 
 /** Lockstep edges that end at an object: Git's and those of live objects, for rule (L). */
 export function findLockstepInto(world: World, target: ObjectKey): readonly Edge[] {
-  const inGit = indexGitLockstep(world.gated).get(target) ?? [];
+  const inGit = findGitLockstepInto(world, target);
   return [...inGit, ...(world.shared(indexLiveLockstep).get(target) ?? [])];
+}
+
+export function findGitLockstepInto(world: World, target: ObjectKey): readonly Edge[] {
+  return indexGitLockstep(world.gated).get(target) ?? [];
 }
 
 function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {

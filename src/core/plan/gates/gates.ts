@@ -8,6 +8,7 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../object/object-id.ts";
+import { lowersFloor, mayBeLower } from "../../rollout/gates/dependent-skew.ts";
 import type { EdgeEnd } from "../../rollout/gates/edge-end.ts";
 import type { GateFinding, GateOverride } from "../../rollout/gates/finding.ts";
 import { evaluateGate } from "../../rollout/gates/gate.ts";
@@ -15,7 +16,13 @@ import { checkSkew } from "../../rollout/gates/skew.ts";
 import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { findLockstepInto, findParty, isFresh, type World } from "../context/world.ts";
+import {
+  findGitLockstepInto,
+  findLockstepInto,
+  findParty,
+  isFresh,
+  type World,
+} from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Desired } from "../model/look.ts";
 import type { ChosenMode } from "../model/mode.ts";
@@ -48,14 +55,14 @@ export interface GateDecision {
  * The cache may shut a gate; only a fresh read opens one, so an open decision asks for what was not read freshly.
  */
 export function decideGates(item: ObjectCase, world: World, write: GatedWrite): GateDecision {
-  const dependents = findLockstepInto(world, item.key).map((edge) =>
+  const self = findParty(world, item.manifest.id);
+  const dependents = findDependentEdges(item, world, { self, ...write }).map((edge) =>
     endOf(world, edge, edge.dependent),
   );
-  const self = findParty(world, item.manifest.id);
   const paths = world.look.rules.versionPaths;
   const isChange = write.kind === "change";
   function look(targets: readonly EdgeEnd[]): readonly GateFinding[] {
-    const skew = checkSkew({ ...write, self, targets, dependents }, paths);
+    const skew = checkSkew({ self, targets, dependents, ...write }, paths);
     if (!isChange) return [skew];
     return [...targets.map((end) => evaluateGate(end, paths)), skew];
   }
@@ -76,7 +83,7 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
     isStale(world, { item, targets, dependents });
   // The whole cluster is asked last: hardly any write gets that far.
   const isToAsk = seen.length === 0 && !isStaleNow;
-  const outside = isToAsk ? checkOutsiders(item, world, { ...write, self }) : NOT_ASKED;
+  const outside = isToAsk ? checkOutsiders(item, world, { self, ...write }) : NOT_ASKED;
   const found = [...seen, ...outside.blockers];
   const blockers = isChange ? found : found.filter(({ to }) => !isMadeAgain(to, world));
   return {
@@ -86,6 +93,19 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
     waitsForLook: isMadeFirst(found, blockers) || waitsForSource(item, { isChange }),
     after: targets.flatMap(({ party }) => (party.change === "sent" ? [objectKey(party.id)] : [])),
   };
+}
+
+/** Finding live dependents reads every other stack, which a new object or one without a version does not need. */
+function findDependentEdges(
+  { key }: ObjectCase,
+  world: World,
+  write: GatedWrite & { readonly self: Party },
+): readonly Edge[] {
+  const paths = world.look.rules.versionPaths;
+  const hasVersion =
+    write.self.sighting !== "absent" && declaredVersion(write.body, paths) !== undefined;
+  const mayLower = hasVersion || mayBeLower(write, paths) || lowersFloor(write, paths);
+  return mayLower ? findLockstepInto(world, key) : findGitLockstepInto(world, key);
 }
 
 /** What is made anew gets the contents as well as what Git changes; a revert leaves them alone. */

@@ -1,3 +1,4 @@
+import { memoize } from "../../base/memoize.ts";
 import { isJsonList, isJsonObject, type JsonObject, valueAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
@@ -18,13 +19,11 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules that ours tighten
  */
 export function assessHealth(reading: RolloutReading): Verdict {
-  const known = verdicts.get(reading) ?? judge(reading);
-  verdicts.set(reading, known);
-  return known;
+  return judgeOnce(reading);
 }
 
-/** Of readings that somebody still holds: each edge to an object asks again, and waves make many edges. */
-const verdicts = new WeakMap<RolloutReading, Verdict>();
+/** Every edge to an object asks again, and waves make many edges. */
+const judgeOnce = memoize(judge);
 
 function judge(reading: RolloutReading): Verdict {
   const generic = assessGeneric(reading);
