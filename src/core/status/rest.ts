@@ -21,6 +21,8 @@ const STUCK_REASONS: ReadonlySet<string> = new Set([
 export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
   if (status.orphans.some((each) => each.action === "prune")) return false;
+  // A busy server has only postponed the write.
+  if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
   const refused = new Set(status.refusals.map((each) => each.id));
   const open = status.drift.filter((each) => each.action === "open");
   // While the first write of an object is refused, there is no applied state to revert to.

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+
+test.each([
+  ["ConfigMap/shop/a", "throttled", false],
+  ["lockstep-shop", "throttled", false],
+  ["ConfigMap/shop/a", "forbidden", true],
+] as const)("after a write of %s is %s, a sync ends: %s", async (name, code, hasFinished) => {
+  const { stack, source, cluster } = openFakeStack();
+  source.commit({ "a.yaml": configMapText("a", "1") });
+  cluster.onRequest = (line) => {
+    if (line.startsWith("apply") && line.endsWith(name)) throw new ClusterError(code, "no");
+  };
+  await stack.source.fetch();
+  await stack.pass();
+  expect(stack.status.refusals).toMatchObject([{ code }]);
+  expect(stack.hasFinished).toBe(hasFinished);
+});
