@@ -1,17 +1,21 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Mode } from "../base/mode.ts";
 import type { Consumer } from "../documents/consumers.ts";
+import { type Association } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import type { Sighting } from "../object/sighting.ts";
+import { findFieldReferences } from "../references/field-references.ts";
 import { findPodSpecs } from "../references/pod-specs.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
+import { sourceFieldsOf } from "./operator-sources.ts";
 import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
 
 /** What decides about consumers. */
 export interface ConsumerGrounds {
   readonly agent: string;
   readonly restarts: RestartRules;
+  readonly associations?: readonly Association[];
   /** The source, as it is. */
   readonly sighting: Sighting;
   readonly modeOf: (manifest: Manifest) => Mode;
@@ -23,19 +27,28 @@ export function describeConsumers(
   manifests: readonly Manifest[],
   grounds: ConsumerGrounds,
 ): readonly Consumer[] {
+  const { associations = [] } = grounds;
   return manifests.flatMap((manifest) => {
-    if (manifest.id.namespace !== source.namespace) return [];
-    const references = findPodSpecs(manifest, grounds.restarts.templates)
+    const specs =
+      manifest.id.namespace === source.namespace
+        ? findPodSpecs(manifest, grounds.restarts.templates)
+        : [];
+    const references = specs
       .flatMap(findSourceReferences)
       .filter(({ kind, name }) => kind === source.kind && name === source.name);
-    if (references.length === 0) return [];
-    return [
-      {
-        id: objectKey(manifest.id),
-        places: [...new Set(references.map(({ place }) => place))],
-        ...effectOn(manifest, references, grounds),
-      },
-    ];
+    const fields = sourceFieldsOf(manifest.id, associations);
+    const named = fields
+      .flatMap((entry) => findFieldReferences(manifest, entry))
+      .filter(({ id }) => objectKey(id) === objectKey(source));
+    const places = [...new Set([...references, ...named].map(({ place }) => place))];
+    if (places.length === 0) return [];
+    const mayRestart =
+      references.length > 0 && templateOf(manifest.id, grounds.restarts) !== undefined;
+    const effect =
+      fields.length > 0 && !mayRestart
+        ? none("its operator handles restarts")
+        : effectOn(manifest, references, grounds);
+    return [{ id: objectKey(manifest.id), places, ...effect }];
   });
 }
 
@@ -63,12 +76,9 @@ const OTHER_KINDS: ReadonlyMap<string, Effect> = new Map([
 ]);
 
 function effectByKind(id: ObjectId): Effect {
-  const known = OTHER_KINDS.get(kindKey(id));
-  if (known !== undefined) return known;
-  return none(
-    id.group.endsWith("k8s.elastic.co")
-      ? "its operator handles restarts"
-      : `secrets.templates has no pod template path for ${kindKey(id)}`,
+  return (
+    OTHER_KINDS.get(kindKey(id)) ??
+    none(`secrets.templates has no pod template path for ${kindKey(id)}`)
   );
 }
 

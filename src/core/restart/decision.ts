@@ -47,6 +47,8 @@ export interface MarkGrounds {
   readonly keys: ContentKeys | undefined;
   /** Git changes the pod template with this very write: what no source needs any more may go from it. */
   readonly isTemplateChanging: boolean;
+  /** Sources that get a uid label and never restart pods. */
+  readonly labelOnly?: readonly Source[];
 }
 
 /**
@@ -67,7 +69,10 @@ export function decideMarks(sources: readonly Source[], grounds: MarkGrounds): M
     .filter(([slot]) => !decided.has(slot) && !grounds.isTemplateChanging)
     .map(([slot, mark]) => [slot, same(unwatched(mark))] as const);
   const all = [...decided, ...left];
-  const uids = findUids(sources, grounds.present?.uids ?? new Set());
+  const uids = findUids(
+    [...sources, ...(grounds.labelOnly ?? [])],
+    grounds.present?.uids ?? new Set(),
+  );
   return {
     recorded: { bySlot: marksOf(all.map(([slot, { recorded }]) => [slot, recorded])), uids },
     restarted: { bySlot: marksOf(all.map(([slot, { restarted }]) => [slot, restarted])), uids },

@@ -9,10 +9,12 @@ export interface UsedSource {
   /** All that name it are optional. */
   readonly isOptional: boolean;
   readonly places: readonly string[];
+  /** Its operator handles changes, so only its uid is recorded. */
+  readonly isLabelOnly?: boolean;
 }
 
 /** Sources of one workload that are looked at; each is an annotation of it. */
-const SOURCES_MAX = 200;
+export const SOURCES_MAX = 200;
 
 interface Found {
   readonly imagePullSecrets: boolean;

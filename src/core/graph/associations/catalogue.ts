@@ -1,4 +1,5 @@
 import { groupBy } from "../../base/group-by.ts";
+import { memoize } from "../../base/memoize.ts";
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
 import { type AssociationEntry, type ReferenceEntry } from "../../catalogue/schema/integration.ts";
 import { parseKind } from "../../object/object-id.ts";
@@ -50,13 +51,7 @@ const DEFAULTS = {
  * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
  * same kind and field, and `enabled: false` leaves it out.
  */
-export function resolveCatalogue(configured: readonly Association[]): Catalogue {
-  const known = catalogues.get(configured) ?? makeCatalogue(configured);
-  catalogues.set(configured, known);
-  return known;
-}
-
-const catalogues = new WeakMap<readonly Association[], Catalogue>();
+export const resolveCatalogue = memoize(makeCatalogue);
 
 function makeCatalogue(configured: readonly Association[]): Catalogue {
   const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [

@@ -9,6 +9,7 @@ import type { JsonObject } from "../../object/json.ts";
 import { objectAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { type PodTemplates } from "../../references/pod-specs.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
 import type { World } from "../context/world.ts";
 
@@ -57,11 +58,13 @@ function indexDependents(
 ): LiveDependents {
   const gone = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
   const { associations } = world.look.rules;
+  const { templates } = world.look.rules.restarts;
   const ofGit = wantedSets(world).flatMap(
-    (set) => dependentsOf([...set.objects, ...gone], { ...set, isInGit: true, orphans }).pairs,
+    (set) =>
+      dependentsOf([...set.objects, ...gone], { ...set, isInGit: true, orphans, templates }).pairs,
   );
   const known = new Set(ofGit.map(pairOf));
-  const side = { associations, stack: "", isInGit: false, orphans };
+  const side = { associations, stack: "", isInGit: false, orphans, templates };
   const ofLive = dependentsOf(
     [...live.values()].filter(({ isFinished }) => !isFinished),
     side,
@@ -103,6 +106,7 @@ function wantedObject({ id, body }: Manifest): GraphObject {
 }
 
 interface Side {
+  readonly templates: PodTemplates;
   readonly isInGit: boolean;
   readonly stack: string;
   readonly associations: readonly Association[];
@@ -120,10 +124,10 @@ function pairOf({ target, dependent }: Pair): string {
 
 function dependentsOf(
   objects: readonly GraphObject[],
-  { isInGit, stack, associations, orphans }: Side,
+  { isInGit, stack, associations, orphans, templates }: Side,
 ): { readonly pairs: readonly Pair[]; readonly problem: string | undefined } {
   const catalogue = resolveCatalogue(associations);
-  const { edges, problems } = findEdges(indexObjects(objects), catalogue);
+  const { edges, problems } = findEdges(indexObjects(objects, undefined, { templates }), catalogue);
   const pairs = edges.flatMap((edge): Pair[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isOrphan = orphans.has(dependent);

@@ -20,10 +20,12 @@ import { findSkip } from "../model/skip.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
 import { findLiveDependents } from "./dependents.ts";
+import { waitForFinalizers } from "./finalizers.ts";
 import { findPruneBrake } from "./limit.ts";
 import { askOnce, findSiblingUse, findUnheard } from "./siblings.ts";
+import { findSuccessors, withoutMoving } from "./successors.ts";
 import { findUnreadableHold, holdUnreadable } from "./unreadable.ts";
-import { findUnsettled } from "./unsettled.ts";
+import { findHeldBehind, findUnsettled } from "./unsettled.ts";
 import { findOrphanWaits, type Needs } from "./waits.ts";
 
 interface Orphan {
@@ -39,7 +41,7 @@ interface PruneScene extends Needs {
   readonly stop: string | undefined;
   readonly brake: string | undefined;
   /** Something of the stack is under way; looked for once, when an orphan is free to go otherwise. */
-  readonly unsettled: () => string | undefined;
+  readonly unsettled: (orphan: ObjectKey) => string | undefined;
   /** `findKnotFirsts`, at the first orphan that waits for somebody. */
   readonly firsts: () => ReadonlySet<ObjectKey>;
 }
@@ -62,12 +64,15 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
   const byKey = new Map(orphans.map((each) => [each.key, each]));
   const dependents = findLiveDependents(world, byKey);
   const going = orphans.filter(({ keep }) => keep === undefined);
+  const successors = findSuccessors(going, world);
+  const waitsFor = waitForFinalizers(withoutMoving(dependents.of, successors, world), going);
+  const unsettled = once(() => findUnsettled(world, findHeldBehind(world, byKey.keys())));
   const needs = {
     world,
     orphans: byKey,
-    dependents: dependents.of,
+    dependents: waitsFor,
     uses: groupBy(findSiblingUse(world, byKey), ({ target }) => target),
-    knots: findOrphanKnots(new Map(going.map(({ key, ref }) => [key, ref.id])), dependents.of),
+    knots: findOrphanKnots(new Map(going.map(({ key, ref }) => [key, ref.id])), waitsFor),
   };
   return {
     ...needs,
@@ -78,7 +83,10 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
     stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem ?? findHookHold(world),
-    unsettled: once(() => findUnsettled(world, byKey)),
+    unsettled: (key) =>
+      successors.has(key)
+        ? findUnsettled(world, findHeldBehind(world, [...byKey.keys(), ...successors.values()]))
+        : unsettled(),
     brake: findBrake(going, world),
   };
 }
@@ -194,7 +202,7 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
   }
   const waits = findOrphanWaits(key, scene);
   if (waits !== undefined && !scene.firsts().has(key)) return waits;
-  const reason = findUnlistable(key, scene) ?? findBackOff(key, scene) ?? unsettled();
+  const reason = findUnlistable(key, scene) ?? findBackOff(key, scene) ?? unsettled(key);
   return reason === undefined ? findUnheard(ref, world) : { reason };
 }
 

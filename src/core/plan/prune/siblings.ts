@@ -3,7 +3,7 @@ import { findEdges } from "../../graph/edges.ts";
 import type { GraphObject } from "../../graph/model/graph-object.ts";
 import { indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
-import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { isBuiltInKind, isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import {
   type ObjectId,
@@ -12,6 +12,7 @@ import {
   objectKey,
 } from "../../object/object-id.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
+import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
 import { ask, type World } from "../context/world.ts";
@@ -102,8 +103,8 @@ function findRunning(
 
 function isRolling(reading: RolloutReading): boolean {
   const { object } = reading;
-  const runsPods = workloadFamilyOf(object) !== undefined || isElasticKind(object);
-  return runsPods && assessHealth(reading).kind !== "ok";
+  const runsPods = workloadFamilyOf(object) !== undefined || !isBuiltInKind(object);
+  return runsPods && assessHealth(reading).kind !== "ok" && mayRunOlderSpec(reading);
 }
 
 function graphObject(object: JsonObject): GraphObject {

@@ -1,5 +1,7 @@
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
+import { isSameVersion } from "../../rollout/versions/version.ts";
 import { isFresh, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
@@ -9,13 +11,10 @@ import { isBlocked } from "../model/plan.ts";
  * its live object no longer tells, its pods may. The cache may say so; of what this commit changed, only a fresh read denies it. Those
  * are asked for in one round, once the cache knows of nothing any more.
  *
+ * @param waiting Objects whose change waits for a delete, and so cannot hold it.
  * @returns what every orphan waits for.
  */
-export function findUnsettled(
-  world: World,
-  orphans: ReadonlyMap<ObjectKey, unknown>,
-): string | undefined {
-  const waiting = findHeldBehind(world, orphans);
+export function findUnsettled(world: World, waiting: ReadonlySet<ObjectPlan>): string | undefined {
   const running = world
     .findPlans(runsSomething)
     .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
@@ -33,12 +32,12 @@ function isOurs({ ref, step }: ObjectPlan, { cases, look }: World): boolean {
   return item.live !== undefined || (step !== undefined && step.revision !== look.desired.revision);
 }
 
-/** What waits for an orphan to go, by whatever way: each would wait for the other for ever. */
-function findHeldBehind(
+/** The objects that are held behind one of the targets, directly or not. */
+export function findHeldBehind(
   world: World,
-  orphans: ReadonlyMap<ObjectKey, unknown>,
+  targets: Iterable<ObjectKey>,
 ): ReadonlySet<ObjectPlan> {
-  const keys = new Set<ObjectKey>(orphans.keys());
+  const keys = new Set<ObjectKey>(targets);
   const held = new Set<ObjectPlan>();
   const blocked = world.findPlans(isBlocked);
   for (let size = -1; size < held.size; ) {
@@ -60,14 +59,29 @@ function runsSomething({ ref }: ObjectPlan): boolean {
 
 function isAtRest(plan: ObjectPlan, world: World): boolean {
   if (isOnlyObserved(plan)) return restsAsItIs(plan.ref.id, world);
-  return ["Ready", "Done", "Skipped"].includes(plan.phase) && plan.step === undefined;
+  if (plan.step !== undefined) return false;
+  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, world);
+}
+
+/** Applied and unhealthy, with nothing older running: its live spec names all that it uses. */
+function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: World): boolean {
+  if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
+  const reading = look.readings.get(objectKey(ref.id));
+  return (
+    reading !== undefined &&
+    !mayRunOlderSpec(reading) &&
+    version.running.every((each) => isSameVersion(each, version.declared ?? each))
+  );
 }
 
 /** What this commit changed and nobody has read for this decision; asks for all of it. */
 function findUnread(resting: readonly ObjectPlan[], world: World): readonly ObjectPlan[] {
   const { revision } = world.look.desired;
   return resting
-    .filter(({ appliedRevision, phase }) => appliedRevision === revision && phase === "Ready")
+    .filter(
+      (plan) =>
+        (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, world),
+    )
     .filter((plan) => !isOnlyObserved(plan) && !isFresh(world, [plan.ref]));
 }
 

@@ -2,6 +2,7 @@ import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { decideMarks, type MarkDecision, type Source } from "../../restart/decision.ts";
 import { ABSENT, asFirstSight, type RestartMarks, readMarks } from "../../restart/marks.ts";
+import { findOperatorSources, sourceFieldsOf } from "../../restart/operator-sources.ts";
 import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
 import { restartChoice, templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
@@ -20,15 +21,23 @@ import { findSource, type SeenSource } from "./sources.ts";
  * the new contents once changes that come together are over, or as soon as Git changes it anyway.
  */
 export function markCase(item: ObjectCase, world: World): ObjectCase {
-  const template = templateOf(item.manifest.id, world.look.rules.restarts);
-  if (template === undefined || item.mode.mode === "off") return item;
-  const names = [world.look.rules.manager, ...world.look.rules.renamedFrom];
-  const present = item.live === undefined ? undefined : readMarks(item.live, { names, template });
-  const seen = findSources(item.manifest.body, template, world.look.rules.restarts).map((used) =>
-    findSource(used, { item, mark: present }, world),
+  const { manifest, live } = item;
+  const { associations, manager, renamedFrom, restarts } = world.look.rules;
+  const podTemplate = templateOf(manifest.id, restarts);
+  const hasSources =
+    podTemplate !== undefined || sourceFieldsOf(manifest.id, associations).length > 0;
+  if (!hasSources || item.mode.mode === "off") return item;
+  const template = podTemplate ?? [];
+  const present = live && readMarks(live, { names: [manager, ...renamedFrom], template });
+  const user = { item, mark: present };
+  const ofPods = podTemplate === undefined ? [] : findSources(manifest.body, podTemplate, restarts);
+  const seen = ofPods.map((used) => findSource(used, user, world));
+  const labelOnly = findOperatorSources(manifest, associations).map(
+    (used) => findSource(used, user, world).now,
   );
-  if (seen.length === 0 && (present === undefined || isUnmarked(present))) return item;
-  return placeDecision({ item, template, present, seen }, world);
+  if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present)))
+    return item;
+  return placeDecision({ item, template, present, seen, labelOnly }, world);
 }
 
 function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
@@ -41,6 +50,7 @@ interface Marking {
   /** `undefined`: it is not there. */
   readonly present: RestartMarks | undefined;
   readonly seen: readonly SeenSource[];
+  readonly labelOnly: readonly Source[];
 }
 
 function placeDecision(marking: Marking, world: World): ObjectCase {
@@ -165,12 +175,13 @@ function findRecord(last: LastApplied, noted: LastApplied): Intent | undefined {
 }
 
 function decide(
-  { item, template }: Marking,
+  { item, template, labelOnly }: Marking,
   sources: readonly Source[],
   { known, world: { look } }: { readonly known: RestartMarks | undefined; readonly world: World },
 ): MarkDecision {
   return decideMarks(sources, {
     present: known,
+    labelOnly,
     keys: look.sources?.keys,
     isTemplateChanging: isTemplateChanging(item, template),
   });

@@ -145,6 +145,7 @@ function watches(object: JsonObject, item: ObjectCase, { look }: World): boolean
  */
 function isWorthAsking(used: UsedSource, { item, mark: marks }: User, world: World): boolean {
   if (item.mode.mode !== "enforce") return false;
+  if (used.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
   const mark = marks?.bySlot.get(slotIn(used, world));
   if (mark === undefined) return used.isOptional;
   return mark.baseline !== NOT_WATCHED && mark.baseline !== ABSENT;

@@ -3,19 +3,23 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  numberAt,
   objectAt,
   textAt,
 } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import {
   annotationOf,
+  idOf,
   isTerminating,
   labelOf,
   podTemplateOf,
   uidOf,
 } from "../../object/live-object.ts";
+import { kindKey } from "../../object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
 import type { RolloutReading } from "../reading.ts";
+import { ROLLING_KINDS } from "../rolling-kinds.ts";
 import { statusCount } from "../status.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 
@@ -131,4 +135,25 @@ function withoutNulls(body: JsonObject): JsonObject {
 /** RFC 3339 in UTC: the order of the texts is the order of the times. */
 function createdAt(body: JsonObject): string {
   return textAt(body, "metadata", "creationTimestamp") ?? "";
+}
+
+/** Whether anything made from an earlier spec of the object may still run, or be started. */
+export function mayRunOlderSpec(reading: RolloutReading): boolean {
+  const { object } = reading;
+  if (!ROLLING_KINDS.has(kindKey(idOf(object)))) {
+    return workloadFamilyOf(object) !== "Job" && numberAt(object, "metadata", "generation") !== 1;
+  }
+  const present = presentReplicaSet(reading);
+  // A StatefulSet recreates its pods from the old revision until the rollout reaches them.
+  const [current, update] = ["currentRevision", "updateRevision"].map((key) =>
+    textAt(object, "status", key),
+  );
+  return (
+    !isObserved(reading) ||
+    current !== update ||
+    findPodRevisions(reading).old.length > 0 ||
+    ownReplicaSets(reading).some(
+      (each) => each !== present && numberAt(each, "spec", "replicas") !== 0,
+    )
+  );
 }

@@ -1,0 +1,65 @@
+import { isJsonEqual, type JsonObject } from "../../object/json.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { probeRecreation } from "../apply/recreate.ts";
+import { type World } from "../context/world.ts";
+import { withoutHeld } from "../desired/request-body.ts";
+import { type ObjectPlan } from "../model/plan.ts";
+import { type LiveDependent } from "./dependents.ts";
+import { findHeldBehind } from "./unsettled.ts";
+
+/**
+ * For each dropped Service, the Service in Git that is rejected only because it needs the same node port or cluster IP.
+ * Whatever moves from the old one to the new one is held until the old one is gone, so it must not hold that delete.
+ */
+export function findSuccessors(
+  going: readonly { readonly key: ObjectKey; readonly object: JsonObject }[],
+  world: World,
+): ReadonlyMap<ObjectKey, ObjectKey> {
+  const services = going.filter(({ object }) => kindKey(idOf(object)) === "Service");
+  const successors = new Map<ObjectKey, ObjectKey>();
+  for (const { ref } of services.length === 0 ? [] : world.findPlans(isRejectedService)) {
+    const item = world.cases.get(objectKey(ref.id));
+    if (item === undefined) continue;
+    const { created } = item.wanted;
+    const holders = services.filter(
+      ({ object }) => !isJsonEqual(withoutHeld(created, object), created),
+    );
+    if (holders.length === 0) continue;
+    const free = holders.reduce((body, { object }) => withoutHeld(body, object), created);
+    // A Service in use is not given up for one that the server would reject anyway.
+    if (probeRecreation(item, { ...item.wanted, created: free }, world)?.kind !== "clean") continue;
+    for (const { key } of holders) successors.set(key, item.key);
+  }
+  return successors;
+}
+
+function isRejectedService({ ref, refusal, blockers, mode }: ObjectPlan): boolean {
+  return (
+    kindKey(ref.id) === "Service" &&
+    refusal?.code === "invalid" &&
+    blockers.length === 0 &&
+    mode.mode === "enforce"
+  );
+}
+
+/** Leaves out the live references whose removal waits for the orphan's successor. */
+export function withoutMoving(
+  dependents: ReadonlyMap<ObjectKey, readonly LiveDependent[]>,
+  successors: ReadonlyMap<ObjectKey, ObjectKey>,
+  world: World,
+): ReadonlyMap<ObjectKey, readonly LiveDependent[]> {
+  const result = new Map(dependents);
+  for (const [orphan, successor] of successors) {
+    const moving = new Set(
+      [...findHeldBehind(world, [successor])].map(({ ref }) => objectKey(ref.id)),
+    );
+    result.set(
+      orphan,
+      (dependents.get(orphan) ?? []).filter(
+        ({ id, isInGit }) => isInGit || !moving.has(objectKey(id)),
+      ),
+    );
+  }
+  return result;
+}
