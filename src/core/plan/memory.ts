@@ -1,5 +1,5 @@
 import { groupBy } from "../base/group-by.ts";
-import { memoize } from "../base/memoize.ts";
+import { haveSameItems, memoize } from "../base/memoize.ts";
 import { noteTransferred } from "../drift/attribution.ts";
 import { noteReverts } from "../drift/fights/history.ts";
 import type { Edge } from "../graph/model/edge.ts";
@@ -11,6 +11,7 @@ import { noteRestart, paceRules } from "../restart/rate-limit.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
 import {
+  isOrphanGone,
   isSameMemory,
   type Look,
   NO_MEMORY,
@@ -25,6 +26,8 @@ const BACK_OFF = {
   "after-change": { firstMs: 30_000, longestMs: 600_000 },
   never: { firstMs: 600_000, longestMs: 600_000 },
 } as const;
+
+const AFTER_DELETE_MS = 2_000;
 
 /** What a pass remembers for the next one: what it learned by looking, and what became of its writes. */
 export function learnOutcomes(
@@ -46,9 +49,12 @@ export function learnChanges(
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
   look: Look,
 ): ReadonlyMap<ObjectKey, ObjectMemory | undefined> {
+  const orphans = plan.orphans
+    .filter(({ action }) => action !== "keep")
+    .map(({ ref }) => objectKey(ref.id));
   const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
-    const memory = learnOutcome(each, outcomes.get(key), look);
+    const memory = noteOrphans(learnOutcome(each, outcomes.get(key), look), orphans);
     const targets =
       memory.refused === undefined ? [] : (indexEdges(look.desired.graph.edges).get(key) ?? []);
     const isUnblocked = targets.some(
@@ -64,6 +70,12 @@ export function learnChanges(
     ...[...learned].filter(([key, memory]) => !isSameMemory(look.memory.get(key), memory)),
     ...plan.forgotten.map((key) => [key, undefined] as const),
   ]);
+}
+
+function noteOrphans(memory: ObjectMemory, orphans: readonly ObjectKey[]): ObjectMemory {
+  const { refused } = memory;
+  if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return memory;
+  return { ...memory, refused: { ...refused, orphans } };
 }
 
 /** Of an orphan a refused delete is remembered, until its time to be tried again has come, and the mode that Git gave it. */
@@ -214,6 +226,12 @@ function backOff(
   look: Look,
 ): Pick<ObjectMemory, "refused"> {
   const before = look.memory.get(objectKey(plan.ref.id))?.refused;
+  // A quota or a webhook's cache can lag behind the delete, so the next attempt comes soon.
+  if (before !== undefined && isOrphanGone(before, look)) {
+    return {
+      refused: { intentHash, refusal, attempts: 0, retryAtMs: look.nowMs + AFTER_DELETE_MS },
+    };
+  }
   const attempts = before?.intentHash === intentHash ? before.attempts + 1 : 1;
   const { firstMs, longestMs } = BACK_OFF[refusal.retry];
   const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);

@@ -6,7 +6,7 @@ import { type DriftDecision, decideDrift, isToRevert, NO_DRIFT } from "../drift/
 import { decideFights } from "../drift/fights.ts";
 import { findReverted, isRevertAsked, planRevert, scopeOf } from "../drift/revert.ts";
 import { decideGates, findOverrides, type GateDecision } from "../gates/gates.ts";
-import type { WriteRefusal } from "../model/look.ts";
+import { isOrphanGone, type WriteRefusal } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { areSourcesFresh } from "../restart/sources.ts";
 import { answerRequest } from "../result/conditions.ts";
@@ -226,6 +226,8 @@ export function findBackOff(
 ): WriteRefusal | undefined {
   const { refused } = item.memory;
   const isWaiting =
-    refused?.intentHash === write.intent.hash && world.look.nowMs < refused.retryAtMs;
+    refused?.intentHash === write.intent.hash &&
+    world.look.nowMs < refused.retryAtMs &&
+    !isOrphanGone(refused, world.look);
   return isWaiting ? refused.refusal : undefined;
 }

@@ -234,6 +234,8 @@ export interface ObjectMemory {
         readonly refusal: WriteRefusal;
         readonly attempts: number;
         readonly retryAtMs: number;
+        /** Orphans that were still there. Each may hold a port, a name or a quota, so its removal ends the wait. */
+        readonly orphans?: readonly ObjectKey[];
       }
     | undefined;
   /** Fingerprint of the rollout when it last moved, for the progress deadline. */
@@ -320,4 +322,12 @@ const withRule = memoize(
 /** A repeated preflight counts as news even with the same outcome, because a refusal extends the backoff. */
 export function isSameMemory(a: ObjectMemory | undefined, b: ObjectMemory): boolean {
   return a?.preflight === b.preflight && dequal(a, b);
+}
+
+/** Whether an orphan has been removed since the write was rejected. */
+export function isOrphanGone(
+  { orphans = [] }: NonNullable<ObjectMemory["refused"]>,
+  look: Look,
+): boolean {
+  return orphans.some((key) => look.sightings.get(key)?.kind !== "present");
 }
