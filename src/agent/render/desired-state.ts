@@ -3,6 +3,7 @@ import { buildGraph } from "../../core/graph/graph.ts";
 import type { GraphInput } from "../../core/graph/input.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import { isGraphReusable } from "../../core/graph/reuse.ts";
+import { findTargetKinds } from "../../core/graph/target-kinds.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
 import type { Manifest, ScopeOf, WrittenManifest } from "../../core/manifest/manifest.ts";
 import {
@@ -11,13 +12,16 @@ import {
   assembleManifests,
 } from "../../core/manifest/parsing/assembly.ts";
 import { reassemble, reuseUnchanged } from "../../core/manifest/parsing/reassembly.ts";
-import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
+import { kindKey, type ObjectKey, parseKind } from "../../core/object/object-id.ts";
 
 export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
   readonly defaultNamespace: string;
   readonly ownObjects: ReadonlySet<ObjectKey>;
   /** Asks the cluster about the kinds of these objects. */
-  readonly findScopes: (written: readonly WrittenManifest[]) => Promise<ScopeOf>;
+  readonly findScopes: (
+    written: readonly WrittenManifest[],
+    targetKinds: readonly string[],
+  ) => Promise<ScopeOf>;
 }
 
 /** The objects of one file. An unchanged file gives the same array. */
@@ -28,6 +32,7 @@ interface Assembled {
   readonly files: ReadonlySet<FileObjects>;
   /** One object of each kind, sorted by kind. */
   readonly samples: readonly WrittenManifest[];
+  readonly targetKinds: readonly string[];
   readonly scopeOf: ScopeOf;
   /** All that the result depends on besides the files. */
   readonly settings: unknown;
@@ -55,7 +60,8 @@ export class DesiredStateBuilder {
     const written = list.flat();
     const byKind = new Map(written.map((each) => [kindKey(each.id), each]));
     const samples = [...byKind.keys()].toSorted().flatMap((kind) => byKind.get(kind) ?? []);
-    const context = await readContext(samples, options);
+    const targetKinds = findTargetKinds(written, options.associations);
+    const context = await readContext({ samples, targetKinds }, options);
     const fresh = assembleManifests(written, { ...options, scopeOf: context.scopeOf });
     const assembly =
       fresh.ok && base ? { ...fresh, value: reuseUnchanged(base.value, fresh.value) } : fresh;
@@ -104,22 +110,28 @@ async function assembleEdit(
   if (before.length !== after.length || after.length > base.value.manifests.length / 2) {
     return undefined;
   }
+  const targetKinds = findTargetKinds(after, options.associations);
+  if (targetKinds.some((kind) => !base.targetKinds.includes(kind))) return undefined;
   const value = reassemble(base.value, { before, after }, { ...options, scopeOf: base.scopeOf });
   if (value === undefined) return undefined;
-  const context = await readContext(base.samples, options);
+  const context = await readContext(base, options);
   if (!isDeepStrictEqual(context.settings, base.settings)) return undefined;
   return { ...context, assembly: { ok: true, value }, files };
 }
 
 async function readContext(
-  samples: readonly WrittenManifest[],
+  { samples, targetKinds }: Pick<Assembled, "samples" | "targetKinds">,
   options: BuildOptions,
-): Promise<Pick<Assembled, "samples" | "scopeOf" | "settings">> {
+): Promise<Pick<Assembled, "samples" | "scopeOf" | "targetKinds" | "settings">> {
   const { defaultNamespace, ownObjects, associations, versionPaths, templates } = options;
-  const scopeOf = await options.findScopes(samples);
-  const scopes = samples.map(({ id }) => [kindKey(id), scopeOf(id)]);
+  const scopeOf = await options.findScopes(samples, targetKinds);
+  const scopes = [...samples.map(({ id }) => id), ...targetKinds.map(parseKind)].map((kind) => [
+    kindKey(kind),
+    scopeOf(kind),
+  ]);
   return {
     samples,
+    targetKinds,
     scopeOf,
     settings: { scopes, defaultNamespace, ownObjects, associations, versionPaths, templates },
   };

@@ -1,5 +1,5 @@
 import type { ScopeOf } from "../../core/manifest/manifest.ts";
-import { kindKey, objectKey } from "../../core/object/object-id.ts";
+import { kindKey, objectKey, parseKind } from "../../core/object/object-id.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -34,7 +34,8 @@ export function describeCheckOut(
     templates: compileTemplates(config.secrets),
     policy,
     ownObjects: new Set([objectKey(parent)]),
-    findScopes: async (written) => findScopes(cluster, kindsOf(written)),
+    findScopes: async (written, targetKinds) =>
+      findScopes(cluster, [...kindsOf(written), ...targetKinds.map(parseKind)]),
   };
 }
 
