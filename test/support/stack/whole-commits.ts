@@ -1,0 +1,36 @@
+import { expect } from "vitest";
+import { type JsonObject } from "../../../src/core/object/json.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { settings, targetIn } from "../manifests/kube-manifests.ts";
+import { type TestStack } from "./test-stack.ts";
+
+/** Commits exactly these objects, so that those of the previous call are dropped. */
+export async function commitOnly(
+  stack: TestStack,
+  ...objects: readonly JsonObject[]
+): Promise<void> {
+  const documents = [settings("kept", {}), ...objects].map((each) => JSON.stringify(each));
+  await stack.commit({ "all.yaml": documents.join("\n---\n") });
+}
+
+/** Commits exactly these objects and expects one `sync` to bring them in sync. */
+export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
+  await commitOnly(stack, ...objects);
+  const { inSync, problems, refusals, orphans, objects: all } = await stack.sync();
+  const unready = all.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
+  expect({ inSync, problems, refusals, orphans, unready }).toEqual({
+    inSync: true,
+    problems: [],
+    refusals: [],
+    orphans: [],
+    unready: [],
+  });
+}
+
+/** The object as the API server has it in the stack's namespace. */
+export async function findLive(
+  stack: TestStack,
+  manifest: JsonObject,
+): Promise<JsonObject | undefined> {
+  return admin().find(targetIn(stack.namespace, manifest));
+}
