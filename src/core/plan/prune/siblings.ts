@@ -3,7 +3,7 @@ import { findEdges } from "../../graph/edges.ts";
 import type { GraphObject } from "../../graph/model/graph-object.ts";
 import { indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
-import { isBuiltInKind, isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import {
   type ObjectId,
