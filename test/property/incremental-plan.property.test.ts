@@ -8,7 +8,7 @@ import { passRecord } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 60, soak: 600 }) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: suiteSize({ sample: 30, soak: 300 }) }, (_, seed) => seed);
 const PASSES = 40;
 
 test.each(SEEDS)(

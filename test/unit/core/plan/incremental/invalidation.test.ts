@@ -1,0 +1,80 @@
+import { expect, test } from "vitest";
+import { contentKeys } from "../../../../../src/adapters/digest/create-content-keys.ts";
+import { objectKey } from "../../../../../src/core/object/object-id.ts";
+import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
+import type { Look } from "../../../../../src/core/plan/model/look.ts";
+import {
+  applyObject,
+  editObject,
+  withStatus,
+} from "../../../../support/agent/server-side-apply.ts";
+import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  desiredOf,
+  lookOf,
+  NEW,
+  OLD,
+  runningAt,
+} from "../../../../support/plan/look-builder.ts";
+
+/** The snapshot after a pass that wrote nothing. */
+function learn(look: Look): Look {
+  const decided = decide(look);
+  return { ...decided.look, memory: learnOutcomes(decided.plan, new Map(), decided.look) };
+}
+
+test("a held downgrade notices a new live dependent that it has never read", () => {
+  const es = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
+  const before = manifest(es, { spec: "version: 9.1.0" });
+  const kibana = manifest("Kibana.kibana.k8s.elastic.co/shop/kb", {
+    spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }",
+  });
+  const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
+  const live = [before, kibana].map((each) => runningAt(each, OLD, "9.1.0"));
+  const replan = checkedPlanner();
+  replan(lookOf({ git, before: [before], live: live.slice(0, 1) }));
+  const plan = replan(lookOf({ git, before: [before], live }));
+  expect(plan.objects[0]?.blockers.map(({ to }) => to.name)).toEqual(["none", "kb"]);
+});
+
+test("a restart is stamped with the active revision, though commits left its workload alone", () => {
+  const web = manifest("Deployment.apps/shop/web", {
+    spec: "{ replicas: 0, template: { spec: { containers: [{ name: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
+  });
+  const keys = contentKeys.open({ data: { k1: "a".repeat(44) } });
+  function withSecret(look: Look, pin: string, revision: string): Look {
+    const { id, body } = manifest("Secret/shop/db", {
+      labels: { "lockstep.dev/watched-by": "lockstep" },
+      rest: `data: { pin: ${pin} }`,
+    });
+    const followed = new Map([[objectKey(id), body]]);
+    const sources = { keys, reason: "", followed, lists: new Map(), read: new Map(), leftOut: 0 };
+    return { ...look, isOnlyLook: true, sources, desired: desiredOf([web], revision) };
+  }
+  const created = decide(withSecret(lookOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]?.step;
+  const live = withStatus(applyObject(undefined, created?.intent ?? {}), { observedGeneration: 1 });
+  const look = learn(withSecret(lookOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD));
+  const replan = checkedPlanner();
+  expect(replan(look).active).toEqual([]);
+  for (const revision of [NEW, "3".repeat(40)]) {
+    expect(replan(withSecret(look, "bbbb", revision)).objects[0]?.step).toMatchObject({
+      why: "restart",
+      revision,
+    });
+  }
+});
+
+test("a fight whose next revert is not due stays current as time passes", () => {
+  const settings = manifest("ConfigMap/shop/settings", { rest: "data: { x: '1' }" });
+  const live = editObject(appliedAt(settings, NEW), "tuner", { data: { x: "9" } });
+  const fights = { budget: 1, windowMs: 600_000, onBudget: "slow" } as const;
+  const first = decide(lookOf({ git: [settings], live: [live], rules: { fights } }));
+  const written = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
+  const look = learn({ ...first.look, memory: learnOutcomes(first.plan, written, first.look) });
+  const replan = checkedPlanner();
+  replan(look);
+  const nowMs = look.nowMs + 1_000;
+  expect(replan({ ...look, nowMs }).objects[0]?.learned.fights.whole?.seenMs).toBe(nowMs);
+});
