@@ -60,8 +60,9 @@ function describe(expression: Expression, scope: Scope): readonly string[] {
     case "complete":
       return [describeField(expression.path, scope)];
     case "condition":
-      if (scope.style === "stable")
+      if (scope.style === "stable") {
         return [`${expression.type} ${evaluateExpression(expression, scope.body)}`];
+      }
       return [
         describeCondition(scope.prefix + expression.type, fieldAt(scope.body, expression.path)),
       ];
@@ -126,8 +127,9 @@ function describeField(path: FieldPath, { body, prefix, style }: Scope): string 
 function describeValue(value: Json | undefined, isOfStatus: boolean): string {
   if (value === undefined) return "missing";
   if (typeof value === "number" || typeof value === "boolean") return String(value);
-  if (typeof value === "string")
+  if (typeof value === "string") {
     return isOfStatus ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
+  }
   return isJsonList(value) ? `a list of length ${value.length}` : "an object";
 }
 

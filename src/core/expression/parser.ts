@@ -96,8 +96,9 @@ const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
 
 function readCall(cursor: Cursor, depth: number): Expression {
   const name = FUNCTIONS.find((each) => each === peek(cursor)?.text);
-  if (name === undefined)
+  if (name === undefined) {
     return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, NEVER);
+  }
   take(cursor);
   take(cursor);
   const call = readArguments(cursor, name, depth);

@@ -103,6 +103,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect((await cluster.findKind({ group, kind: "Late" }))?.facts).toEqual({
         hasStatusSubresource: false,
         declaresObservedGeneration: false,
+        statusSchema: { fields: [], isOpen: false },
       });
 
       await admin().delete({

@@ -66,8 +66,9 @@ function findMalformedField(object: JsonObject): string | undefined {
   const status = valueAt(object, "status") ?? {};
   if (!isJsonObject(status)) return "status";
   const observed = valueAt(status, "observedGeneration") ?? 0;
-  if (typeof observed !== "number" && typeof observed !== "string")
+  if (typeof observed !== "number" && typeof observed !== "string") {
     return "status.observedGeneration";
+  }
   const conditions = valueAt(status, "conditions") ?? [];
   return isJsonList(conditions) && conditions.every(isJsonObject) ? undefined : "status.conditions";
 }

@@ -19,7 +19,7 @@ function parseStack(keys: object): ReturnType<typeof parseConfig> {
 
 test.each(CATALOGUE)(
   "$name names its sources and is valid stack configuration",
-  ({ name: _, sources, ...keys }) => {
+  ({ name: _name, sources, ...keys }) => {
     expect(sources.length).toBeGreaterThan(0);
     const parsed = parseStack(keys);
     expect(parsed.ok ? [] : parsed.problems).toEqual([]);

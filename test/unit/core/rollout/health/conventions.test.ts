@@ -20,12 +20,12 @@ test("outside the catalogue, under 5% of unhealthy states open a gate and under 
   expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
   const healthy = states.filter(({ label }) => label === "ready");
   const unhealthy = states.filter(({ label }) => label !== "ready");
-  const opened = unhealthy
-    .filter((state) => judgeState(state) === "ready")
-    .map(({ title }) => title);
-  const held = healthy.filter((state) => judgeState(state) !== "ready").map(({ title }) => title);
-  expect(opened.length / unhealthy.length, opened.join("\n")).toBeLessThan(0.05);
-  expect(held.length / healthy.length, held.join("\n")).toBeLessThan(0.15);
+  const opened = unhealthy.filter((state) => judgeState(state) === "ready");
+  const held = healthy.filter((state) => judgeState(state) !== "ready");
+  // The figures in docs/concepts/health.md.
+  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([2, 82, 4, 33]);
+  expect(opened.length / unhealthy.length).toBeLessThan(0.05);
+  expect(held.length / healthy.length).toBeLessThan(0.15);
   expect(
     states.filter((state) => state.label !== "failed" && judgeState(state) === "failed"),
   ).toEqual([]);
