@@ -42,7 +42,16 @@ export async function runCommand(command: Doing, outside: Outside): Promise<numb
     case "disown":
     case "release":
       return runOnObjects(command, outside);
-    default:
+    case "check":
+    case "cluster":
+    case "drift":
+    case "graph":
+    case "install":
+    case "resume":
+    case "run":
+    case "status":
+    case "suspend":
+    case "validate":
       return runOnStacks(command, outside);
   }
 }

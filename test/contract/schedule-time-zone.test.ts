@@ -8,7 +8,7 @@ test("a schedule does not pause when summer time ends in the machine's time zone
     vi.useRealTimers();
     vi.unstubAllEnvs();
   });
-  const callback = vi.fn();
+  const callback = vi.fn<() => void>();
   const stop = cronSchedule.repeat("*/10 * * * *", callback);
   vi.advanceTimersByTime(3 * 3_600_000);
   stop();

@@ -124,7 +124,7 @@ describe("what the core accepts, the adapters can use", () => {
     for (const day of ["29", "30", "31", "30-31", "31,1", "*/31"]) {
       for (const month of ["2", "feb,APR", "2-6/2", "2-8/2", "*/12", "11"]) {
         const schedule = `0 0 ${day} ${month} *`;
-        expect(checkSchedule(schedule).ok, schedule).toBe(validate(schedule));
+        expect([schedule, checkSchedule(schedule).ok]).toEqual([schedule, validate(schedule)]);
       }
     }
   });

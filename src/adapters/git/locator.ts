@@ -25,8 +25,9 @@ export async function locateSource(
   surroundings: RepositorySurroundings,
 ): Promise<LocatedSource> {
   const location = locateRepository(typed.location, surroundings.configFolder);
-  if (location.kind === "folder")
+  if (location.kind === "folder") {
     return locateLocal(location.path, typed, folders === "working-tree");
+  }
   const { url } = location;
   const path = plainFolder(typed.path ?? "");
   const source = {
@@ -52,8 +53,9 @@ export async function checkPushAccess(
   surroundings: RepositorySurroundings,
 ): Promise<void> {
   const location = locateRepository(source.url, surroundings.configFolder);
-  if (location.kind === "remote")
+  if (location.kind === "remote") {
     await advertisedRefs({ ...source, url: location.url }, surroundings, "push");
+  }
 }
 
 async function locateLocal(

@@ -2,7 +2,7 @@ import { valueAt } from "../../core/object/json.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import { Discovery } from "./discovery/discovery.ts";
 import { translateRefusal } from "./http/api-errors.ts";
-import { HttpClient } from "./http/client.ts";
+import type { HttpClient } from "./http/client.ts";
 
 const REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
@@ -20,8 +20,9 @@ export function createInspector(
         path: REVIEWS,
         body: { spec: { resourceAttributes: { namespace, group, resource, name, verb } } },
       });
-      if (answer.status >= 300)
+      if (answer.status >= 300) {
         throw translateRefusal(answer, { what: "access review", isSecret: false });
+      }
       return valueAt(answer.body, "status", "allowed") === true;
     },
   };

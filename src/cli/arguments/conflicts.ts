@@ -5,8 +5,9 @@ import { isConfigNamed, sourceOf, stackArgumentOf, textOf, type Values } from ".
 /** Options and arguments that contradict each other, or that the command would otherwise ignore. */
 export function findConflicts(command: Program, values: Values): readonly Problem[] {
   const argument = stackArgumentOf(command, values);
-  if (argument !== undefined && argument !== (values["stack"] ?? argument))
+  if (argument !== undefined && argument !== (values["stack"] ?? argument)) {
     return excluded(values, ["stack"], `the stack ${argument}`);
+  }
   switch (command.name()) {
     case "plan":
     case "sync":
@@ -40,8 +41,9 @@ function findSourceConflicts(command: Program, values: Values): readonly Problem
   }
   const keys = command.name() === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
   const problems = excluded(values, keys, "a configured stack");
-  if (problems.length > 0 || values["ref"] === undefined || values["path"] === undefined)
+  if (problems.length > 0 || values["ref"] === undefined || values["path"] === undefined) {
     return problems;
+  }
   return [
     {
       where: "--ref",
@@ -54,8 +56,9 @@ function findSourceConflicts(command: Program, values: Values): readonly Problem
 function findInitConflicts(command: Program, values: Values): readonly Problem[] {
   if (command.args.length > 0) return excluded(values, ["from", "filename"], "a URL");
   const from = textOf(values, "from");
-  if (from === "flux" || from === "argocd")
+  if (from === "flux" || from === "argocd") {
     return excluded(values, ["ref", "path", "tokenEnv", "stack"], "--from");
+  }
   const what = from === undefined ? "init has no source" : `unknown tool ${JSON.stringify(from)}`;
   return [
     { where: "arguments", what, expected: "init <url>, init --from flux or init --from argocd" },

@@ -12,11 +12,14 @@ import {
 } from "../object/json.ts";
 import { idOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
+import { dnsLabelOf } from "../object/resource-names.ts";
 import { withoutUnset } from "./draft.ts";
 import { fullRefOf, type Importer, type Mapping, SpecReader } from "./import.ts";
 
 const APPLICATION = "Application.argoproj.io";
 const APPLICATION_SET = "ApplicationSet.argoproj.io";
+
+const RELEASE_LENGTH_MAX = 53;
 
 const IRRELEVANT = [
   "info",
@@ -40,8 +43,9 @@ export const ARGO_CD_IMPORTER: Importer = {
   kinds: [APPLICATION, APPLICATION_SET],
   map(object) {
     const kind = kindKey(idOf(object));
-    if (kind === APPLICATION_SET)
+    if (kind === APPLICATION_SET) {
       return "generators are not supported; only its existing Applications become stacks";
+    }
     return kind === APPLICATION ? mapApplication(object) : undefined;
   },
 };
@@ -65,7 +69,7 @@ function mapApplication(object: JsonObject): Mapping {
     namespace: spec.text("destination.namespace"),
     prune: spec.value("syncPolicy.automated.prune") === true ? undefined : { enabled: false },
     helm: withoutUnset({
-      releaseName: spec.text("source.helm.releaseName") ?? defaultReleaseOf(object),
+      releaseName: spec.text("source.helm.releaseName") ?? defaultReleaseOf(object, notes),
       valuesFiles: spec.value("source.helm.valueFiles"),
       values,
     }),
@@ -75,10 +79,14 @@ function mapApplication(object: JsonObject): Mapping {
 }
 
 /** The stack's name may differ from the Application's, but the release must keep its own. */
-function defaultReleaseOf(object: JsonObject): string | undefined {
-  return (textAt(object, "status", "sourceType") ?? "Helm") === "Helm"
-    ? idOf(object).name
-    : undefined;
+function defaultReleaseOf(object: JsonObject, notes: string[]): string | undefined {
+  if ((textAt(object, "status", "sourceType") ?? "Helm") !== "Helm") return undefined;
+  const { name } = idOf(object);
+  if (name === dnsLabelOf(name, RELEASE_LENGTH_MAX)) return name;
+  notes.push(
+    `the release name ${name}: not valid in helm.releaseName, so a chart may name its objects differently`,
+  );
+  return undefined;
 }
 
 function findObstacle(spec: SpecReader): string | undefined {
@@ -90,10 +98,12 @@ function findObstacle(spec: SpecReader): string | undefined {
   ) {
     return "it targets another cluster";
   }
-  if (spec.text("source.chart") !== undefined)
+  if (spec.text("source.chart") !== undefined) {
     return "its source is a Helm repository; commit a chart that depends on its chart";
-  if (spec.value("source.plugin") !== undefined)
+  }
+  if (spec.value("source.plugin") !== undefined) {
     return "config management plugins are not supported";
+  }
   return undefined;
 }
 

@@ -33,8 +33,9 @@ export const FLUX_IMPORTER: Importer = {
   kinds: [KUSTOMIZATION, REPOSITORY, RELEASE],
   map(object, all) {
     const kind = kindKey(idOf(object));
-    if (kind === RELEASE)
+    if (kind === RELEASE) {
       return "it stays with Flux; to move it, commit a chart that depends on its chart";
+    }
     return kind === KUSTOMIZATION ? mapKustomization(object, all) : undefined;
   },
 };

@@ -6,7 +6,7 @@ import { dnsLabelOf } from "../object/resource-names.ts";
 import { isRemoteUrl, isSshUrl } from "../source/address.ts";
 
 /** A file or variable that the configuration names. In the pod it comes from a key of one Secret. */
-export interface Credential {
+interface Credential {
   readonly kind: "file" | "env";
   readonly key: string;
   /** The local path, or the variable's name. */
@@ -49,8 +49,9 @@ function moveCredentials(value: Json, found: Credential[]): Json {
   if (isJsonList(value)) return value.map((each) => moveCredentials(each, found));
   if (!isJsonObject(value)) return value;
   const entries = Object.entries(value).map(([key, child]): [string, Json] => {
-    if (typeof child !== "string")
+    if (typeof child !== "string") {
       return [key, FREE_FORM.has(key) ? child : moveCredentials(child, found)];
+    }
     if (key.endsWith("File")) return [key, `${CREDENTIALS_FOLDER}/${keyFor("file", child, found)}`];
     if (key.endsWith("Env")) keyFor("env", child, found);
     return [key, child];

@@ -69,8 +69,9 @@ export async function checkSetup(
       const problems = survey.ok
         ? [...survey.value.desired.graph.refused.values()].flat()
         : survey.problems;
-      if (survey.ok && problems.length === 0)
+      if (survey.ok && problems.length === 0) {
         return ok(`rendered ${countText(survey.value.desired.manifests.length, "object")}`);
+      }
       return { result: "failed", message: problems.map(describeProblem).join("\n") };
     });
     checks.push(manifests);
@@ -95,8 +96,11 @@ async function checkRepository(
   const { name, source, reports } = stack;
   const git = await attempt({ check: "git", stack: name }, async () => {
     const repository = outside.openSource(config, stack);
-    const tip = await repository.findTip().finally(async () => repository.close());
-    return ok(`${source.url} is at ${shortCommit(tip)}`);
+    try {
+      return ok(`${source.url} is at ${shortCommit(await repository.findTip())}`);
+    } finally {
+      await repository.close();
+    }
   });
   const findings = [git];
   if (git.result === "ok" && isRemoteUrl(source.url)) {
@@ -118,9 +122,11 @@ async function checkRepository(
   if (pullRequest === undefined) return findings;
   const forge = await attempt({ check: "forge", stack: name }, async () => {
     const api = outside.openForge(pullRequest);
-    await api
-      .findPullRequest({ head: pullRequest.branch, base: source.branch })
-      .finally(async () => api.close());
+    try {
+      await api.findPullRequest({ head: pullRequest.branch, base: source.branch });
+    } finally {
+      await api.close();
+    }
     return ok(`the token can read the pull requests of ${pullRequest.repository}`);
   });
   return [...findings, forge];

@@ -77,16 +77,18 @@ async function draftImport(command: Init, outside: Outside): Promise<Parsed<Draf
     : readObjects(filename, outside));
   if (!found.ok) return found;
   const imported = importStacks(importer, found.value.objects, command.namespace);
-  if (imported.stacks.length > 0)
+  if (imported.stacks.length > 0) {
     return { ok: true, value: { ...imported, context: found.value.context ?? command.context } };
+  }
   const expected = `${importer.kinds[0]} objects with a Git source`;
   const problems: Problem[] = imported.unmapped.map(({ object, what }) => ({
     where: object,
     what,
     expected,
   }));
-  if (problems.length === 0)
+  if (problems.length === 0) {
     problems.push({ where: filename ?? "the cluster", what: "has nothing to import", expected });
+  }
   return { ok: false, problems };
 }
 

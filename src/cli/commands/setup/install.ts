@@ -58,7 +58,11 @@ export async function printInstall(
   };
   const namespaces = await findMissingNamespaces(install, inspector.cluster);
   outside.stdout(render(command, install, namespaces));
+  const { context } = await inspector.findTarget();
   const notes = [
+    ...(context === undefined
+      ? []
+      : [`Generated for the context ${context}; apply it to that one.`]),
     ...(command.image === undefined
       ? [`The image ${install.image} is not published: build it, and name it with --image.`]
       : []),

@@ -40,8 +40,9 @@ export function checkSchedule(text: string): Checked<string> {
     const [days = [], months = []] = FIELDS.slice(3, 5).map((field, index) =>
       valuesOf(written.at(index - 3) ?? "", field),
     );
-    if (months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0)))
+    if (months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))) {
       return { ok: true, value: written.join(" ") };
+    }
     return { ok: false, what: "never runs", expected: "a day that exists in one of its months" };
   }
   return {

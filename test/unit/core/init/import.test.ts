@@ -181,6 +181,17 @@ describe("from Argo CD", () => {
     );
   });
 
+  test("an Application with a dot in its name is imported, with a note on its release name", () => {
+    const { stacks, notes } = imported(ARGO_CD_IMPORTER, {
+      ...application(),
+      metadata: { name: "eu.shop" },
+    });
+    expect([stacks[0].name, notes]).toEqual([
+      "eu-shop",
+      [expect.stringContaining("release name eu.shop")],
+    ]);
+  });
+
   test("an Application that does not prune becomes a stack that does not", () => {
     const { stacks, notes } = imported(ARGO_CD_IMPORTER, application({}, { syncPolicy: {} }));
     expect([stacks[0].prune, notes]).toEqual([
