@@ -34,6 +34,7 @@ const CHOICES = {
   jobImage: ["job:1", "job:2"],
   crdScope: ["Cluster", "Namespaced"],
   widgetSize: [1, 2],
+  widgetGroup: ["one", "two"],
   widgetNamespace: [undefined, "elsewhere"],
   elasticsearch: ["one", "two"],
   ignored: ["", "service.yaml"],
@@ -95,12 +96,19 @@ function filesOf(state: State): Record<string, string> {
     ),
     "widget.yaml": text(
       "a.example/v1 Widget",
-      { name, namespace: state.widgetNamespace },
-      { size: state.widgetSize },
+      {
+        name,
+        namespace: state.widgetNamespace,
+        annotations: { "kapp.k14s.io/change-group": "{crd-group}" },
+      },
+      { spec: { size: state.widgetSize, group: state.widgetGroup } },
     ),
     "gadget.yaml": text("a.example/v1 Gadget", {
       name,
-      annotations: { "lockstep.dev/after": "Deployment.apps/shop/web@rolled-out" },
+      annotations: {
+        "lockstep.dev/after": "Deployment.apps/shop/web@rolled-out",
+        "kapp.k14s.io/change-rule": "upsert after upserting one",
+      },
     }),
     "kibana.yaml": text(
       "kibana.k8s.elastic.co/v1 Kibana",

@@ -42,7 +42,8 @@ function factsOf(
     body["apiVersion"],
     body["metadata"],
     podTemplateOf(body)?.["metadata"],
-    valueAt(body, "spec", "selector"),
+    // kapp's change groups may contain the group and names, whatever the kind.
+    ["selector", "group", "names"].map((field) => valueAt(body, "spec", field)),
     findNeeds({ id, body, where: "" }, templates),
     declaredVersion(body, versionPaths) === undefined,
   ]);
