@@ -11,7 +11,7 @@ const RENEW_MS = 5_000;
 const RETRY_MS = 1_000;
 
 /** Shown as the holder while a free Lease is left to others. */
-const NEXT_HOLDER = "another replica";
+const NEXT_HOLDER = "being elected";
 
 type Holding = Pick<LeasePort, "hold">;
 

@@ -77,7 +77,7 @@ export interface WrittenManifest {
 }
 
 /** What one file says. Depends on nothing but its path and text. */
-export interface FileContent {
+interface FileContent {
   readonly manifests: readonly WrittenManifest[];
   readonly lints: readonly Lint[];
   readonly leftOut: readonly LeftOut[];
