@@ -42,4 +42,4 @@ VOLUME ["/work"]
 # The probes and the metrics; the page listens on the container's own loopback.
 EXPOSE 8081
 ENTRYPOINT ["node", "/app/dist/main.js"]
-CMD ["run", "--config", "/etc/lockstep/agent.config.yaml"]
+CMD ["run", "--config", "/etc/lockstep/agent.config.yaml", "--log-format", "json"]

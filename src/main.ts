@@ -28,6 +28,7 @@ import { chooseCredentials } from "./adapters/kubernetes/credentials/source.ts";
 import { createLog } from "./adapters/log/create-log.ts";
 import { openLogOutlet } from "./adapters/log/open-log-outlet.ts";
 import { createMetrics } from "./adapters/metrics/create-metrics.ts";
+import { Receiver } from "./adapters/notifications/receiver.ts";
 import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
@@ -37,7 +38,7 @@ import { StackRegistry } from "./agent/siblings/registry.ts";
 import type { Command, PreviewOf } from "./cli/arguments/command.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
 import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts";
-import { openScreen } from "./cli/context/screen.ts";
+import { openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { siblingPreview } from "./cli/context/sibling-preview.ts";
 import { runCommand } from "./cli/dispatch.ts";
 import { detailOf, renderProblems, renderRefusal } from "./cli/output/errors.ts";
@@ -58,9 +59,9 @@ const clock = createSystemClock();
 const metrics = createMetrics();
 const ending = new AbortController();
 /** Log lines go above the frame while one is drawn. */
-const screen = openScreen(process.stderr, environment);
+let screen = openScreen(process.stderr, environment);
 const outlet = openLogOutlet((text) => {
-  screen.write(text);
+  process.stderr.write(text);
 });
 const log = createLog({
   level: (environment.debug ?? "") === "" ? "info" : "debug",
@@ -91,6 +92,7 @@ export async function main(
   version: string,
 ): Promise<number> {
   reduceMemoryUse(process.versions.node);
+  if (command.logFormat !== undefined) useLogFormat(command.logFormat);
   listenForDefects();
   process.once("exit", abandonRenders);
   // An agent that is told to end has done its work; a command that is broken off has not.
@@ -110,6 +112,14 @@ export async function main(
     );
     clearInterval(heart);
   }
+}
+
+function useLogFormat(format: "text" | "json"): void {
+  log.setFormat(format);
+  if (format === "text") return;
+  screen = openLogScreen(log);
+  // Node's own listener prints plain text.
+  process.removeAllListeners("warning").on("warning", ({ message }) => log.warn(message));
 }
 
 /** A refusal of the whole is one sentence; anything else that was thrown is our bug. */
@@ -185,11 +195,12 @@ function makeOutside(command: { readonly config: string }, version: string): Out
         read: (variable) => process.env[variable],
         mask: (secret) => log.maskSecrets([secret]),
       });
+      metrics.observeStacks(live.readHealth);
       return serveAgent(agent, { ...live, metrics, log, now: () => clock.now(), readSecret });
     },
     schedule: cronSchedule,
     log,
-    redirectLog: outlet.redirect,
+    redirectLog: screen.log === undefined ? outlet.redirect : () => () => undefined,
     stdout: (text) => {
       process.stdout.write(text);
     },
@@ -278,6 +289,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommits(log) : log,
       metrics,
+      receivers: openReceivers(to),
       ...digests,
     },
     version,
@@ -293,6 +305,21 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
       ),
   });
   return { stack: new Reconciler(setup, registry), lease };
+}
+
+function openReceivers({ config, stack, configFolder }: StackToOpen): readonly Receiver[] {
+  const options = {
+    ...environment,
+    cluster: config.cluster.name,
+    configFolder,
+    variables: process.env,
+    clock,
+    log,
+    metrics,
+  };
+  return (stack.notifications ?? []).map(
+    (each, index) => new Receiver(each, { ...options, name: `notifications[${index}]` }),
+  );
 }
 
 type ClusterToOpen = Pick<StackToOpen, "config" | "configFolder" | "version">;

@@ -53,3 +53,20 @@ export type HookOutcome =
 export interface HookMetrics {
   hookAnswered(outcome: HookOutcome): void;
 }
+
+export interface NotificationMetrics {
+  notified(facts: { readonly stack: string; readonly outcome: "sent" | "dropped" }): void;
+}
+
+/** The state of a stack at the time of a scrape. */
+export interface StackHealth {
+  readonly name: string;
+  readonly isInSync: boolean;
+  readonly isSuspended: boolean;
+  readonly isLeader: boolean;
+  readonly isCommitRejected: boolean;
+  readonly isFetchFailing: boolean;
+  /** Epoch milliseconds. `undefined` before the first. */
+  readonly fetchedAtMs: number | undefined;
+  readonly passEndedAtMs: number | undefined;
+}

@@ -33,6 +33,8 @@ const PROGRAMS = {
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },
   gpg: { debian: "gnupg" },
+  prometheus: { debian: "prometheus" },
+  promtool: { debian: "prometheus" },
   ssh: { debian: "openssh-client" },
   "ssh-keygen": { debian: "openssh-client" },
   sshd: { debian: "openssh-server" },

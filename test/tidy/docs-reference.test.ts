@@ -110,5 +110,18 @@ async function scrapeAllMetrics(): Promise<string> {
   metrics.phases(stack, new Map([["Ready", 1]]));
   metrics.contested(stack, [{ object: "web", path: "/spec", manager: "kubectl", count: 1 }]);
   metrics.hookAnswered("rung");
+  metrics.notified({ stack, outcome: "sent" });
+  metrics.observeStacks(() => [
+    {
+      name: stack,
+      isInSync: true,
+      isSuspended: false,
+      isLeader: true,
+      isCommitRejected: false,
+      isFetchFailing: false,
+      fetchedAtMs: 1,
+      passEndedAtMs: 1,
+    },
+  ]);
   return metrics.text();
 }

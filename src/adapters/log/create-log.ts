@@ -17,6 +17,7 @@ export interface LogOptions {
 export interface MaskingLog extends LogPort {
   /** From now on no line shows these values, nor their URL-encoded and base64 spellings. Under 4 characters nothing is masked. */
   maskSecrets(values: readonly string[]): void;
+  setFormat(format: LogOptions["format"]): void;
 }
 
 interface Entry {
@@ -30,7 +31,8 @@ const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 /** The agent's log. Credentials are masked before a line is made. */
 export function createLog(options: LogOptions): MaskingLog {
   const mask = new SecretMask();
-  const emit = options.format === "json" ? jsonLines(options) : textLines(options);
+  const formats = { json: jsonLines, text: textLines };
+  let emit = formats[options.format](options);
   const levelMin = LEVELS.indexOf(options.level);
   function log(level: LogLevel, message: string, fields: LogFields = {}): void {
     if (LEVELS.indexOf(level) < levelMin) return;
@@ -41,6 +43,9 @@ export function createLog(options: LogOptions): MaskingLog {
     info: (message, fields) => log("info", message, fields),
     warn: (message, fields) => log("warn", message, fields),
     error: (message, fields) => log("error", message, fields),
+    setFormat(format) {
+      emit = formats[format](options);
+    },
     maskSecrets: (values) => mask.add(values),
   };
 }

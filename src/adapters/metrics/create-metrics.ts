@@ -1,8 +1,16 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { HookMetrics, MetricsPort } from "../../ports/metrics-port.ts";
+import type {
+  HookMetrics,
+  MetricsPort,
+  NotificationMetrics,
+  StackHealth,
+} from "../../ports/metrics-port.ts";
+import { registerStackGauges } from "./stack-gauges.ts";
 
 /** Metrics that can be scraped. */
-export interface ScrapedMetrics extends MetricsPort, HookMetrics {
+export interface ScrapedMetrics extends MetricsPort, HookMetrics, NotificationMetrics {
+  /** Sets where the gauges of the running stacks come from. */
+  observeStacks(read: () => readonly StackHealth[]): void;
   /** The Prometheus text format. */
   text(): Promise<string>;
   /** Of `text()`, for the header. */
@@ -20,6 +28,14 @@ export function createMetrics(): ScrapedMetrics {
     labelNames: ["outcome"],
     registers: [registry],
   });
+  const notifications = new Counter({
+    name: "lockstep_notifications_total",
+    help: "Notifications, by outcome: sent or dropped",
+    labelNames: ["stack", "outcome"],
+    registers: [registry],
+  });
+  let readStacks: (() => readonly StackHealth[]) | undefined;
+  registerStackGauges(registry, () => readStacks?.() ?? []);
   const contestedOf = new Map<string, readonly ContestedLabels[]>();
   const phasesOf = new Map<string, ReadonlySet<string>>();
   const passStartsMs = new Map<string, number>();
@@ -64,6 +80,10 @@ export function createMetrics(): ScrapedMetrics {
       );
     },
     hookAnswered: (outcome) => hooks.inc({ outcome }),
+    notified: (labels) => notifications.inc(labels),
+    observeStacks(read) {
+      readStacks = read;
+    },
     text: async () => registry.metrics(),
     contentType: registry.contentType,
   };

@@ -1,8 +1,14 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, listAt, textAt } from "../../core/object/json.ts";
-import { apiVersionOf, groupOf } from "../../core/object/object-id.ts";
+import { idOf } from "../../core/object/live-object.ts";
+import { apiVersionOf, groupOf, kindKey, versionOf } from "../../core/object/object-id.ts";
 import type { Look } from "../../core/plan/model/look.ts";
-import { AUTOSCALERS } from "../../core/released/autoscalers.ts";
+import {
+  AUTOSCALERS,
+  autoscalerKindsOf,
+  ELASTIC_AUTOSCALER,
+} from "../../core/released/autoscalers.ts";
+import type { KindFacts } from "../../core/rollout/reading.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";
 import type { RevisionIndex } from "./revision-index.ts";
@@ -12,8 +18,10 @@ import type { Watches } from "./watches.ts";
 export class Autoscalers {
   readonly #cluster: ClusterPort;
   readonly #watches: Watches;
-  /** By kind. Empty if the kind is not served. */
-  readonly #apiVersions = new Map<string, string>();
+  /** By kind. Empty if the kind is not served. The watch for ECK's autoscalers waits for their CRD, which may be in Git. */
+  readonly #apiVersions = new Map([
+    [ELASTIC_AUTOSCALER.kind, `${ELASTIC_AUTOSCALER.group}/v1alpha1`],
+  ]);
   #selections: readonly Selection[] = [];
 
   constructor(cluster: ClusterPort, watches: Watches) {
@@ -22,9 +30,9 @@ export class Autoscalers {
   }
 
   /** A kind that is not served is looked up again only when there is a sign of KEDA. */
-  async select({ scaledNamespaces, kinds }: RevisionIndex): Promise<readonly Selection[]> {
+  async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly Selection[]> {
     const selections: Selection[] = [];
-    for (const { group, kind } of scaledNamespaces.length === 0 ? [] : Object.values(AUTOSCALERS)) {
+    for (const { group, kind } of new Map(autoscalers.map((each) => [each.kind, each])).values()) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
         const served = await this.#cluster.findKind({ group, kind });
@@ -32,7 +40,7 @@ export class Autoscalers {
         this.#apiVersions.set(kind, apiVersion);
       }
       if (apiVersion === "") continue;
-      for (const namespace of scaledNamespaces) {
+      for (const { namespace } of autoscalers.filter((each) => each.kind === kind)) {
         selections.push({ apiVersion, kind, namespace, labelSelector: "", name: "" });
       }
     }
@@ -71,14 +79,32 @@ function isOfKeda(object: JsonObject): boolean {
   );
 }
 
-/** The autoscalers of a namespace, for a command that starts no watch. */
+/** @param facts By `apiVersion/kind`. */
+export function indexReplicasPaths(
+  facts: ReadonlyMap<string, KindFacts>,
+): ReadonlyMap<string, string> {
+  return new Map(
+    [...facts].flatMap(([key, { replicasPath }]) => {
+      if (replicasPath === undefined) return [];
+      const [group = "", , kind = ""] = key.split("/");
+      return [[kindKey({ group, kind }), replicasPath] as const];
+    }),
+  );
+}
+
+/** The autoscalers that could scale a live object, for a command that starts no watch. */
 export async function listAutoscalers(
   cluster: ClusterPort,
-  namespace: string,
+  object: JsonObject,
 ): Promise<Look["autoscalers"]> {
+  const id = idOf(object);
+  const { namespace } = id;
+  const version = versionOf(textAt(object, "apiVersion") ?? "");
+  const path = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
+    .replicasPath;
   const live: JsonObject[] = [];
   const unlisted = new Map<string, string>();
-  for (const { group, kind } of Object.values(AUTOSCALERS)) {
+  for (const { group, kind } of autoscalerKindsOf(id, object)) {
     try {
       const served = await cluster.findKind({ group, kind });
       if (served === undefined) continue;
@@ -89,5 +115,9 @@ export async function listAutoscalers(
       unlisted.set(namespace, error.message);
     }
   }
-  return { live, unlisted };
+  return {
+    live,
+    unlisted,
+    replicasPaths: new Map(path === undefined ? [] : [[kindKey(id), path]]),
+  };
 }

@@ -33,7 +33,7 @@ import {
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
-import { Autoscalers } from "./autoscalers.ts";
+import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { listMembers, MemberKinds } from "./member-kinds.ts";
 import { PodIndex, podSelections } from "./pods.ts";
@@ -157,7 +157,7 @@ export class ClusterCache {
       gone: this.#gone,
       edits: this.#edits,
       members: this.#members,
-      autoscalers: this.#autoscalers.read(),
+      autoscalers: { ...this.#autoscalers.read(), replicasPaths: indexReplicasPaths(this.#facts) },
       ...this.kinds.findUnlisted(),
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
     };

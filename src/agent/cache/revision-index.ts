@@ -1,15 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import { valueAt } from "../../core/object/json.ts";
 import {
-  kindKey,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
 } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
+import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { type RestartRules, restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { sourceId } from "../../core/restart/source-view.ts";
 import { findSources } from "../../core/restart/sources.ts";
@@ -18,21 +17,14 @@ import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { podSelections } from "./pods.ts";
 
-/** Workloads that have replicas whether or not Git sets them. */
-const SCALED_KINDS: ReadonlySet<string> = new Set([
-  "Deployment.apps",
-  "ReplicaSet.apps",
-  "StatefulSet.apps",
-]);
-
 /** What a revision needs from the cluster. It stays the same across commits that only change values. */
 export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
   readonly kinds: readonly KindAtVersion[];
   readonly scope: ApplySetScope;
   readonly podSelections: readonly Selection[];
-  /** Namespaces with an object that an autoscaler could scale. */
-  readonly scaledNamespaces: readonly string[];
+  /** The kinds of autoscaler that could scale an object, in each namespace. */
+  readonly autoscalers: readonly Omit<ObjectId, "name">[];
   readonly references: readonly Reference[];
   /** Targets of edges that are not in Git. They gate, but are never written. */
   readonly outerTargets: readonly ObjectId[];
@@ -88,16 +80,14 @@ function indexManifests(
       manifests.flatMap(({ body }) => podSelections(body)),
       selectionKey,
     ),
-    scaledNamespaces: [...new Set(manifests.filter(isScalable).map(({ id }) => id.namespace))],
+    autoscalers: uniqueBy(
+      manifests.flatMap(({ id, body }) =>
+        autoscalerKindsOf(id, body).map((kind) => ({ ...kind, namespace: id.namespace })),
+      ),
+      ({ kind, namespace }) => `${kind}/${namespace}`,
+    ),
     references: manifests.flatMap((each) => findReferences(each, rules.restarts)),
   };
-}
-
-function isScalable({ id, body }: Manifest): boolean {
-  return (
-    id.namespace !== "" &&
-    (SCALED_KINDS.has(kindKey(id)) || valueAt(body, "spec", "replicas") !== undefined)
-  );
 }
 
 function findReferences({ id, body }: Manifest, rules: RestartRules): readonly Reference[] {

@@ -3,7 +3,7 @@ import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
 import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import { type JsonObject, textAt, valueAt } from "../../core/object/json.ts";
+import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
 import {
   apiVersionOf,
@@ -16,7 +16,7 @@ import type { ResourceNames } from "../../core/object/resource-names.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { isProtectedKind } from "../../core/plan/policy/keep.ts";
-import { AUTOSCALERS } from "../../core/released/autoscalers.ts";
+import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { findSources } from "../../core/restart/sources.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
@@ -170,10 +170,7 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
 }
 
 function workloadNeeds({ id, body }: Manifest): readonly Need[] {
-  const isScaled =
-    (id.group === "apps" && id.kind !== "DaemonSet") ||
-    valueAt(body, "spec", "replicas") !== undefined;
-  return [...podNeeds(id, body), ...watchNeeds(id, isScaled ? Object.values(AUTOSCALERS) : [])];
+  return [...podNeeds(id, body), ...watchNeeds(id, autoscalerKindsOf(id, body))];
 }
 
 function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {

@@ -6,7 +6,7 @@ import { keepLiveValues } from "../../core/inputs/generated/generated-fields.ts"
 import { appliedDigestOf } from "../../core/inputs/render-digest.ts";
 import { isMember } from "../../core/inventory/membership.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import { type JsonObject, valueAt } from "../../core/object/json.ts";
+import type { JsonObject } from "../../core/object/json.ts";
 import { annotationOf } from "../../core/object/live-object.ts";
 import {
   apiVersionOf,
@@ -77,10 +77,7 @@ async function readGit(
 ): Promise<BlameInput["git"]> {
   const { ports, rules } = stack.setup;
   const { applied, revision } = await readApplied(stack, live, manifest);
-  const autoscalers =
-    valueAt(live, "spec", "replicas") === undefined
-      ? { live: [], unlisted: new Map<string, string>() }
-      : await listAutoscalers(ports.cluster, manifest.id.namespace);
+  const autoscalers = await listAutoscalers(ports.cluster, live);
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];

@@ -4,7 +4,7 @@ import { isAtRest } from "../../core/status/rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../reconcile/loop.ts";
-import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 
 /** How often a running holder's status is looked at while we wait for it, in milliseconds. */
@@ -21,7 +21,7 @@ interface SyncOptions {
   readonly timeoutMs: number;
   /** A person confirmed for this tip what the brake of pruning holds up. */
   readonly hasConfirmed: boolean;
-  readonly onStatus: (status: StackStatus) => void;
+  readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
 }
 
 /**
@@ -44,8 +44,9 @@ export async function syncStack(stack: Reconciler, options: SyncOptions): Promis
 /** Exactly one pass on the branch's present tip. */
 async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status } = await stack.pass({ isOnly: true });
-  options.onStatus(status);
+  const outcome = await stack.pass({ isOnly: true });
+  const { status } = outcome;
+  options.onStatus(status, outcome);
   if (stack.elector.isLeader || status.inSync) return status;
   throw new ClusterError(
     "conflict",

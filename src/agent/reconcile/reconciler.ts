@@ -7,6 +7,7 @@ import { Planner } from "../../core/plan/planner.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { StatusSummarizer } from "../../core/status/summary.ts";
 import { findAwaited } from "../../core/status/waits.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
 import { LeaderElector } from "../leader/elector.ts";
@@ -84,6 +85,7 @@ export class Reconciler {
   readonly #registry: StackRegistry;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
+  #passEndedAtMs: number | undefined;
   #isInPass = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
@@ -162,6 +164,19 @@ export class Reconciler {
     return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
   }
 
+  get health(): StackHealth {
+    return {
+      name: this.setup.config.name,
+      isInSync: this.status.inSync,
+      isSuspended: this.status.suspended !== undefined,
+      isLeader: this.elector.isLeader,
+      isCommitRejected: this.source.problems.length > 0,
+      isFetchFailing: this.errors.has("source"),
+      fetchedAtMs: this.source.fetchedAtMs,
+      passEndedAtMs: this.#passEndedAtMs,
+    };
+  }
+
   get isWaitingForSibling(): boolean {
     return this.#registry.isWaitingForProgress(this.setup.config.name);
   }
@@ -183,7 +198,8 @@ export class Reconciler {
       });
     this.#isInPass = false;
     const { status } = this;
-    const durationMs = clock.now() - startedAtMs;
+    this.#passEndedAtMs = clock.now();
+    const durationMs = this.#passEndedAtMs - startedAtMs;
     metrics.passEnded({
       stack,
       outcome: this.errors.has("cluster") ? "refusal" : outcomeOf(status),
@@ -213,7 +229,10 @@ export class Reconciler {
     if (this.#restoredTerm === term) return;
     const status = await this.state.readStatus();
     const { content, live } = await this.state.read();
-    if (status !== undefined) this.#status.restore(status);
+    if (status !== undefined) {
+      this.#status.restore(status);
+      this.recorder.restore(status);
+    }
     this.planning.restore(status, content);
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
@@ -240,6 +259,7 @@ export class Reconciler {
     const open = [
       ports.source,
       ports.ledger,
+      ...(ports.receivers ?? []),
       ports.offers?.forge,
       ports.offers?.branch,
       this.siblings,

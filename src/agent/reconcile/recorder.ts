@@ -2,6 +2,7 @@ import type { DriftStatus, StackStatus } from "../../core/documents/status-docum
 import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import { renderStatusText } from "../../core/inventory/status-text.ts";
+import { StateChanges } from "../../core/status/state-changes.ts";
 import type { PassSummary } from "../../core/status/summary.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -41,6 +42,7 @@ interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "p
 export class Recorder {
   readonly #parts: Parts;
   readonly #timer: Timer;
+  readonly #changes = new StateChanges();
   #writtenAtMs = 0;
   #counted: StackStatus | undefined;
   #rendered: { readonly status: StackStatus; readonly text: string } | undefined;
@@ -58,6 +60,7 @@ export class Recorder {
     // Even after losing the Lease, the report has to say what this pass reverted.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.standing]);
     if (!isLeader()) return;
+    this.#notify(pass);
     commitStatuses.publish();
     if (pass !== undefined) {
       pullRequests.publish(pass);
@@ -77,6 +80,10 @@ export class Recorder {
     const texts = planning.memory.fightTexts;
     await state.write(() => (elector.isLeader ? { ...texts, ...this.#texts() } : {}));
     planning.memory.noteStored(texts);
+  }
+
+  restore(stored: StackStatus): void {
+    this.#changes.restore(stored);
   }
 
   stop(): void {
@@ -149,6 +156,14 @@ export class Recorder {
       if (!seen.kinds.includes(kind) && (await cache.mayHaveMembers(kind))) kinds.push(kind);
     }
     return kinds.length === 0 ? seen : uniteScopes(seen, { kinds, namespaces: before.namespaces });
+  }
+
+  #notify(pass: RecordedPass | undefined): void {
+    const { receivers = [] } = this.#parts.setup.ports;
+    if (receivers.length === 0) return;
+    for (const notification of this.#changes.next(this.#parts.status, pass?.drift ?? [])) {
+      for (const receiver of receivers) receiver.send(notification);
+    }
   }
 
   #count(drift: readonly DriftStatus[]): void {

@@ -10,7 +10,7 @@ import { applySetId } from "../../core/inventory/apply-set.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../core/object/object-id.ts";
 import type { OfferRules } from "../../core/offer/tracking.ts";
-import { compilePattern } from "../../core/ownership/rules/managers.ts";
+import { compilePattern } from "../../core/ownership/rules/field-managers.ts";
 import type { Sibling, StackRules } from "../../core/plan/model/look.ts";
 import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
@@ -22,6 +22,7 @@ import type { ExternalPort } from "../../ports/external-port.ts";
 import type { LedgerPort } from "../../ports/ledger-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
+import type { NotificationPort } from "../../ports/notification-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -42,6 +43,7 @@ export interface StackPorts {
   readonly contentKeys: ContentKeysPort;
   /** Left out when the stack has no pull request. */
   readonly offers?: OfferPorts | undefined;
+  readonly receivers?: readonly NotificationPort[];
 }
 
 /** Another stack of the configuration. */

@@ -46,6 +46,7 @@ export class SourceTracker {
   readonly #parts: Parts;
   readonly #cache = openSourceCache();
   #tip = "";
+  #fetchedAtMs: number | undefined;
   #active: ActiveRevision | undefined;
   #rejected: RejectedTip | undefined;
   /** The tip whose checkout caused the current source error, such as a registry outage. */
@@ -120,8 +121,15 @@ export class SourceTracker {
     }
   }
 
+  get fetchedAtMs(): number | undefined {
+    return this.#fetchedAtMs;
+  }
+
   observeTip(commit: string): boolean {
-    if (commit !== this.#unreadableTip) this.#clearError();
+    if (commit !== this.#unreadableTip) {
+      this.#clearError();
+      this.#fetchedAtMs = this.#setup.ports.clock.now();
+    }
     if (commit === this.#tip) return false;
     const { config, ports } = this.#setup;
     ports.log.info("the source points to a new commit", { stack: config.name, commit });

@@ -10,6 +10,7 @@ export interface CommandOptions {
   /** Path of the configuration file, relative to the working directory. */
   readonly config: string;
   readonly output: Output;
+  readonly logFormat?: "text" | "json";
   /** Only this stack; `undefined`: all of the configuration. */
   readonly stack: string | undefined;
   readonly namespace?: string | undefined;

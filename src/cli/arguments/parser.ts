@@ -136,6 +136,7 @@ function readCommand(command: Program): Parsed<Command> {
   const problems = [
     ...findEmpty(values),
     ...findWrongOutput(name, values),
+    ...findWrongLogFormat(values),
     ...findWrongTimeout(values),
     ...findWrongRevision(values),
     ...findConflicts(command, values),
@@ -164,6 +165,18 @@ function findWrongOutput(name: string, values: Values): readonly Problem[] {
   if (known.includes(output)) return [];
   const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
   return [{ where: "--output", what, expected: `one of ${known.join(", ")}` }];
+}
+
+function findWrongLogFormat(values: Values): readonly Problem[] {
+  const written = textOf(values, "logFormat") ?? "text";
+  if (written === "text" || written === "json") return [];
+  return [
+    {
+      where: "--log-format",
+      what: `invalid log format ${JSON.stringify(written)}`,
+      expected: "text or json",
+    },
+  ];
 }
 
 function findWrongTimeout(values: Values): readonly Problem[] {

@@ -24,6 +24,10 @@ const TOKEN_ENV = [
   "--token-env <name>",
   "the environment variable with the token for the URL",
 ] as const;
+const LOG_FORMAT = [
+  "--log-format <format>",
+  "format of the lines on stderr: text or json",
+] as const;
 const REF = [
   "--ref <ref>",
   "the branch, tag or commit of the URL (default: its default branch)",
@@ -147,7 +151,10 @@ function addAdopt(program: Program): void {
 }
 
 function addCommands(program: Program): void {
-  program.command("run").description("run the agent until it is stopped");
+  program
+    .command("run")
+    .description("run the agent until it is stopped")
+    .option(...LOG_FORMAT);
   program
     .command("sync")
     .description("sync once and wait until every object is ready or cannot progress")
@@ -155,6 +162,7 @@ function addCommands(program: Program): void {
     .option(...REF)
     .option(...PATH)
     .option(...TOKEN_ENV)
+    .option(...LOG_FORMAT)
     .option("--one-pass", "run one reconciliation pass and do not wait")
     .option("--timeout <duration>", "maximum time to wait", "1h")
     .option(

@@ -148,7 +148,9 @@ function pathOf(
 }
 
 function optionsOf(values: Values): CommandOptions {
+  const logFormat = textOf(values, "logFormat");
   return {
+    ...((logFormat === "text" || logFormat === "json") && { logFormat }),
     config: textOf(values, "config") ?? "",
     output: values["output"] === "json" ? "json" : "text",
     stack: textOf(values, "stack"),

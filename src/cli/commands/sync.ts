@@ -38,8 +38,8 @@ export async function syncStacks(
       isOnePass: command.isOnePass,
       timeoutMs: command.timeoutMs,
       hasConfirmed,
-      onStatus: (next) => {
-        progress.show(next);
+      onStatus: (next, outcome) => {
+        progress.show(next, undefined, outcome?.steps);
       },
     });
   }).finally(() => {

@@ -11,6 +11,7 @@ import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
@@ -107,6 +108,7 @@ export interface RunningEmbedded {
 /** What the servers show. */
 interface Served {
   readonly view: LiveView;
+  readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
   readonly findStuck: () => readonly string[];
   /** Has the stacks of these repositories look, all when no URL is among them. @returns how many. */
@@ -115,6 +117,8 @@ interface Served {
 
 /** The terminal or pipe that progress goes to. */
 export interface Screen {
+  /** Set by `--log-format json`: everything goes through this log. */
+  readonly log?: LogPort;
   readonly isTerminal: boolean;
   readonly palette: Palette;
   columns(): number;

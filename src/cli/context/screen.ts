@@ -1,4 +1,5 @@
-import { choosePalette } from "../terminal/palette.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import { choosePalette, PLAIN } from "../terminal/palette.ts";
 import type { Screen } from "./outside.ts";
 
 /** What is written to for people: a stream of this process, which may be a terminal. */
@@ -12,5 +13,19 @@ export function openScreen(
     columns: () => stream.columns,
     rows: () => stream.rows,
     write: (text) => void stream.write(text),
+  };
+}
+
+/** For `--log-format json`. Apart from progress, `run` and `sync` write only errors to their screen. */
+export function openLogScreen(log: LogPort): Screen {
+  return {
+    log,
+    isTerminal: false,
+    palette: PLAIN,
+    columns: () => Infinity,
+    rows: () => Infinity,
+    write(text) {
+      for (const line of text.split("\n")) if (line !== "") log.error(line);
+    },
   };
 }

@@ -75,7 +75,9 @@ export async function loadTypedSource(
   const lines = loaded.stacks.map(({ name, namespace }) => [
     `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
   ]);
-  outside.stderr.write(paintLines(lines, outside.stderr.palette));
+  const text = paintLines(lines, outside.stderr.palette);
+  if (outside.stderr.log === undefined) outside.stderr.write(text);
+  else outside.stderr.log.info(text.trim());
   return { ok: true, value: loaded };
 }
 

@@ -1,5 +1,7 @@
+import type { PassStep } from "../../agent/apply/executor.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { explainWatching } from "../../core/messages/stack-state.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { Screen } from "../context/outside.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
@@ -8,18 +10,32 @@ import { paintLine, paintLines } from "../terminal/paint.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { progressFrame } from "./frame.ts";
 import { findDriftNews, type ProgressTimes, progressLines } from "./lines.ts";
+import { logPass } from "./log-entries.ts";
 
 /** Live progress of stacks: a frame that is redrawn on a terminal, a line for each change in a pipe. */
 export interface Progress {
   /** @param holder The other agent that holds the stack, so that what is done is not our doing. */
-  show(status: StackStatus, holder?: string): void;
+  show(status: StackStatus, holder?: string, steps?: readonly PassStep[]): void;
   /** A line of the log, above the frame. */
   print(text: string): void;
   end(): void;
 }
 
 export function openProgress(screen: Screen, now: () => number): Progress {
+  if (screen.log !== undefined) return logProgress(screen.log, now);
   return screen.isTerminal ? terminalProgress(screen, now) : lineProgress(screen, now);
+}
+
+function logProgress(log: LogPort, now: () => number): Progress {
+  const own = openOwnTurns(now);
+  return {
+    show(next, holder, steps = []) {
+      if (holder === undefined) logPass(log, { ...own.next(next), next, steps });
+      else own.watch(next.name);
+    },
+    print: (text) => log.info(text.trim()),
+    end: () => undefined,
+  };
 }
 
 function lineProgress(screen: Screen, now: () => number): Progress {

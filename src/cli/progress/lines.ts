@@ -6,7 +6,7 @@ import type {
   Phase,
   StackStatus,
 } from "../../core/documents/status-document.ts";
-import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
+import { findChangedObjects, isOff, isSettled } from "../../core/documents/status-predicates.ts";
 import {
   describeVersion,
   groupByTier,
@@ -37,6 +37,7 @@ export function progressLines(
   next: StackStatus,
   times: ProgressTimes,
 ): readonly string[] {
+  if (previous === next) return [];
   const { nowMs } = times;
   const step = { previous, next: tellOnce(next), nowMs, name: nameObjects(next) };
   return [
@@ -62,14 +63,23 @@ export interface ProgressTimes {
 export function findDriftNews(
   previous: StackStatus | undefined,
   next: StackStatus,
-  { nowMs, startedAtMs }: ProgressTimes,
+  times: ProgressTimes,
 ): readonly string[] {
   const name = nameObjects(next);
+  return findNewDrift(previous, next, times).map((each) =>
+    describeChange(each, { name, nowMs: times.nowMs, tense: "done" }),
+  );
+}
+
+export function findNewDrift(
+  previous: StackStatus | undefined,
+  next: StackStatus,
+  { startedAtMs }: ProgressTimes,
+): readonly DriftStatus[] {
   const known = new Set(previous?.drift.map(driftState));
   return next.drift
     .filter((each) => !known.has(driftState(each)))
-    .filter((each) => previous !== undefined || !isOfEarlierRun(each, startedAtMs))
-    .map((each) => describeChange(each, { name, nowMs, tense: "done" }));
+    .filter((each) => previous !== undefined || !isOfEarlierRun(each, startedAtMs));
 }
 
 /** It was over before this progress began. */
@@ -105,12 +115,17 @@ function plainText(line: Parameters<typeof paintLine>[0]): string {
 
 function tellTiers(step: ProgressStep): readonly string[] {
   const { previous, next } = step;
-  const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  return groupByTier(next.objects).flatMap(([tier, members]) => {
+  const { changed, replaced } = findChangedObjects(previous, next);
+  const before = new Map(replaced.map((each) => [each.id, each] as const));
+  return groupByTier(changed).flatMap(([tier, members]) => {
     const earlier = members.flatMap(({ id }) => before.get(id) ?? []);
     const wasSettled = earlier.length === members.length && earlier.every(isSettled);
-    const isReleased = earlier.some(isHeld) && !members.some(isHeld);
-    const isReady = previous !== undefined && !wasSettled && members.every(isSettled);
+    const isReleased =
+      earlier.some(isHeld) && !next.objects.some((each) => each.tier === tier && isHeld(each));
+    const isReady =
+      previous !== undefined &&
+      !wasSettled &&
+      next.objects.every((each) => each.tier !== tier || isSettled(each));
     return [
       ...(isReleased ? [`tier ${tier} is no longer held`] : []),
       ...members.flatMap((object) => tellObject(object, before.get(object.id), step)),

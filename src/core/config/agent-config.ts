@@ -1,4 +1,5 @@
 import type { Mode } from "../base/mode.ts";
+import type { ReceiverConfig } from "../documents/notification.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
@@ -114,6 +115,7 @@ export interface StackConfig {
   };
   readonly ignore: readonly WrittenIgnoreRule[];
   readonly fights: FightRules;
+  readonly notifications?: readonly ReceiverConfig[] | undefined;
   readonly secrets: {
     readonly watch: "labelled" | "all" | "off";
     readonly windowMs: number;

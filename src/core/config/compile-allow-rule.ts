@@ -1,5 +1,5 @@
 import type { AllowRule } from "../ownership/rules/allow-rules.ts";
-import { compilePattern } from "../ownership/rules/managers.ts";
+import { compilePattern } from "../ownership/rules/field-managers.ts";
 import type { WrittenAllowRule } from "./agent-config.ts";
 
 /** A rule of `ownership.allow` in the form in which it is asked. The config has checked that its pattern compiles. */

@@ -37,3 +37,15 @@ export function awaitsRestart({
   const isDue = conditions.some(({ type }) => type === "RestartDue");
   return isDue && mode === "enforce" && phase === "Ready";
 }
+
+/** The objects that may differ, as they are and as they were. An unchanged object keeps its identity. */
+export function findChangedObjects(
+  previous: StackStatus | undefined,
+  { objects }: StackStatus,
+): Record<"changed" | "replaced", StackStatus["objects"]> {
+  const before = previous?.objects ?? [];
+  return {
+    changed: objects.filter((each, index) => each !== before[index]),
+    replaced: before.filter((each, index) => each !== objects[index]),
+  };
+}

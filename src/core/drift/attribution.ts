@@ -1,6 +1,6 @@
 import { isEmptySet } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
-import { isAttributable } from "../ownership/rules/managers.ts";
+import { isAttributable } from "../ownership/rules/field-managers.ts";
 import type { FoundDrift } from "./context.ts";
 import type { Drift } from "./drift.ts";
 

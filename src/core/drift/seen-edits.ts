@@ -13,7 +13,7 @@ import { differenceSets, hasPath, isEmptySet } from "../ownership/fields/field-s
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { isAttributable } from "../ownership/rules/managers.ts";
+import { isAttributable } from "../ownership/rules/field-managers.ts";
 import type { Drift } from "./drift.ts";
 
 /** What one write took away from an object, or somebody's apply put there, while we watched it. */

@@ -2,7 +2,7 @@ import { redactValue } from "../documents/redaction.ts";
 import type { DeclinedStatus } from "../documents/status-document.ts";
 import { isJsonEqual } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
-import { isPersonLike, type ManagerPattern } from "../ownership/rules/managers.ts";
+import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
   BOOK_MAX,
   identityOf,

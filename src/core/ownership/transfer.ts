@@ -16,7 +16,7 @@ import { formatFieldSet } from "./fields/fields-v1.ts";
 import { isOwnEntry, type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import { resolvePath } from "./fields/resolution.ts";
 import { isOfMainResource } from "./rules/allow-rules.ts";
-import { isDeployTool } from "./rules/managers.ts";
+import { isDeployTool } from "./rules/field-managers.ts";
 
 /** Paths that shall leave one entry and become ours. */
 export interface Move {

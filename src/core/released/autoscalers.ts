@@ -1,6 +1,15 @@
-import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
-import { groupOf, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
+import { groupOf, kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
 
 /**
  * Kinds that set `replicas` of other objects. KEDA makes an autoscaler of its own for each ScaledObject, but scales from
@@ -21,10 +30,32 @@ export const ELASTIC_AUTOSCALER = {
 };
 
 /** The only kind that an ElasticsearchAutoscaler scales. */
-export const ELASTICSEARCH = { group: "elasticsearch.k8s.elastic.co", kind: "Elasticsearch" };
+const ELASTICSEARCH = { group: "elasticsearch.k8s.elastic.co", kind: "Elasticsearch" };
 
 /** An autoscaler that uses the scale subresource, or one with policies for node sets. */
 export type Scaler = ObjectKey | { readonly key: ObjectKey; readonly policies: readonly Json[] };
+
+/** Workloads that have replicas whether or not Git sets them. */
+const SCALED_KINDS: ReadonlySet<string> = new Set([
+  "Deployment.apps",
+  "ReplicaSet.apps",
+  "StatefulSet.apps",
+]);
+
+/** The kinds of autoscaler that could scale the object. A CRD may put its scale subresource on any number in the spec. */
+export function autoscalerKindsOf(
+  id: ObjectId,
+  body: JsonObject,
+): readonly Pick<ObjectId, "group" | "kind">[] {
+  if (id.namespace === "") return [];
+  if (kindKey(id) === kindKey(ELASTICSEARCH)) return [ELASTIC_AUTOSCALER];
+  const size = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
+  return SCALED_KINDS.has(kindKey(id)) || hasNumber(size) ? Object.values(AUTOSCALERS) : [];
+}
+
+function hasNumber(value: Json | undefined): boolean {
+  return isJsonObject(value) ? Object.values(value).some(hasNumber) : typeof value === "number";
+}
 
 /** Whether an object is one of these kinds. */
 export function isAutoscaler({ group, kind }: Pick<ObjectId, "group" | "kind">): boolean {

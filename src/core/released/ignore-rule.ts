@@ -1,5 +1,5 @@
 import { nameManagers } from "../ownership/rules/allow-rules.ts";
-import type { ManagerPattern } from "../ownership/rules/managers.ts";
+import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
 /** A rule of the config: what of an object others may set, whatever Git says. */
 export interface IgnoreRule {

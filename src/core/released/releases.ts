@@ -15,7 +15,7 @@ import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
-import { matchesManager } from "../ownership/rules/managers.ts";
+import { matchesManager } from "../ownership/rules/field-managers.ts";
 import type { Scaler } from "./autoscalers.ts";
 import { findInjectedPaths } from "./ca-injection.ts";
 import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";

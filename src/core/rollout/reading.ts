@@ -7,6 +7,8 @@ export interface KindFacts {
   readonly hasStatusSubresource: boolean;
   /** Its schema declares `status.observedGeneration`: then an absent one means "not observed". */
   readonly declaresObservedGeneration: boolean;
+  /** The `specReplicasPath` of its CRD, as a pointer. */
+  readonly replicasPath?: string;
   /** The fields of `status` in its CRD, and whether it keeps others too. Absent if there is no CRD that we may read. */
   readonly statusSchema?:
     | { readonly fields: readonly string[]; readonly isOpen: boolean }

@@ -37,7 +37,7 @@ import {
   standingOf,
 } from "../ownership/rules/allow-rules.ts";
 import type { ManagedObject } from "../ownership/rules/controller-fields.ts";
-import { isAttributable } from "../ownership/rules/managers.ts";
+import { isAttributable } from "../ownership/rules/field-managers.ts";
 import { isNeverTouched } from "../ownership/rules/never-touched.ts";
 import type { StackRules } from "../plan/model/look.ts";
 import { modeOf } from "../plan/model/mode.ts";

@@ -75,7 +75,16 @@ export class KindFactsReader {
     const statusSchema = readStatusSchema(valueAt(version, "schema", "openAPIV3Schema"));
     const declaresObservedGeneration =
       hasStatusSubresource && statusSchema.fields.includes("observedGeneration");
-    return { hasStatusSubresource, declaresObservedGeneration, statusSchema };
+    const replicasPath = textAt(version, "subresources", "scale", "specReplicasPath")?.replaceAll(
+      ".",
+      "/",
+    );
+    return {
+      hasStatusSubresource,
+      declaresObservedGeneration,
+      statusSchema,
+      ...(replicasPath !== undefined && { replicasPath }),
+    };
   }
 }
 

@@ -13,6 +13,7 @@ import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside, RunningEmbedded } from "../../context/outside.ts";
 import { withAllStacks } from "../../context/stacks.ts";
 import { openProgress, type Progress } from "../../progress/display.ts";
+import { logRejection } from "../../progress/log-entries.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import { tryLines } from "./hints.ts";
 
@@ -62,6 +63,7 @@ async function runOn(
         watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
       ),
     view: live.view,
+    readHealth: () => running.map(({ health }) => health),
     isReady: () => live.view.read().stacks.every(({ status }) => hasLooked(status)),
     ring: (repositories) => webhooks.trigger(repositories),
   });
@@ -74,6 +76,7 @@ async function runOn(
         { signal: outside.signal, webhooks },
         async ({ stack, lease }, balancer) => {
           running.push(stack);
+          let previous: StackStatus | undefined;
           const leave = webhooks.add(stack);
           await runStack(stack, {
             signal: outside.signal,
@@ -83,7 +86,11 @@ async function runOn(
             onStatus: (next, outcome) => {
               const other = stack.elector.otherHolder;
               live.take(stack, outcome);
-              progress.show(next, other);
+              progress.show(next, other, outcome?.steps);
+              // Plain progress lines in a pipe have no level that a log collector could alert on.
+              if (!outside.stderr.isTerminal && outside.stderr.log === undefined)
+                logRejection(outside.log, { previous, next });
+              previous = next;
               // Whoever only watches, or is off, has nothing to be tried with.
               if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
               progress.print(hint);

@@ -123,6 +123,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       ...(written.ownership.strict && { isStrict: true }),
     },
     ignore: written.ignore.map(normaliseIgnore),
+    notifications: written.notifications,
     fights: normaliseFights(written.fights),
     secrets: normaliseSecrets(written.secrets),
     reports: normaliseReports(reports, { cluster, stack: written.name }),

@@ -22,6 +22,7 @@ import { checkSchedule } from "../values/schedule.ts";
 import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
 import { CHECK_TEXT, checkDuration, checkFieldPattern } from "../values/text.ts";
 import { section, text, wholeNumber } from "./fields.ts";
+import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
 import { allowConfig, serviceAccountConfig } from "./tenant.ts";
 
@@ -265,6 +266,7 @@ const stack = section({
   skipLabels: z.array(text(CHECK_TEXT.skipLabel)).default([]),
   secrets: secrets.prefault({}),
   reports: reports.prefault({}),
+  notifications: z.array(receiverConfig).optional(),
 });
 
 /** Every key of the config file: what is checked, and the defaults. */

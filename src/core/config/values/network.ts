@@ -51,3 +51,14 @@ function checkName(name: string): string {
   const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
   return isName ? name : "";
 }
+
+/** The URL of a notification receiver. Its path is often a secret, so no error repeats it. */
+export function checkReceiverUrl(text: string): Checked<string> {
+  const form = /^(https?):\/\/([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?][!-~]{0,2048})?$/i;
+  const [, scheme, host = "", port = "0"] = form.exec(text) ?? [];
+  const expected = "an https:// URL without a user name (http:// only for localhost)";
+  if (scheme === undefined || Number(port) > 65_535)
+    return { ok: false, what: "is not a valid webhook URL", expected };
+  const isSecure = scheme.toLowerCase() === "https" || isLoopback(host);
+  return isSecure ? { ok: true, value: text } : { ok: false, what: "does not use HTTPS", expected };
+}

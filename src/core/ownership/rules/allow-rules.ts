@@ -13,7 +13,7 @@ import {
   type KnownManagers,
   type ManagerPattern,
   matchesManager,
-} from "./managers.ts";
+} from "./field-managers.ts";
 
 /** A right to own fields beside us: what it covers is not foreign. */
 export interface AllowRule {

@@ -13,7 +13,7 @@ import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.t
 import { type FieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 import { resolvePath, setsPath } from "../fields/resolution.ts";
-import { isAttributable, isDeployTool } from "./managers.ts";
+import { isAttributable, isDeployTool } from "./field-managers.ts";
 
 /** A live object and its manifest. */
 export interface ManagedObject {

@@ -22,7 +22,7 @@ import {
 import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
 import { setsPath } from "../../ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
-import { isDeployTool } from "../../ownership/rules/managers.ts";
+import { isDeployTool } from "../../ownership/rules/field-managers.ts";
 import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
 import { findTakenPaths } from "../../ownership/taken-paths.ts";
 import { type Move, planTransfer } from "../../ownership/transfer.ts";

@@ -238,7 +238,7 @@ Options:
   -h, --help                 print this help
 
 Commands:
-  run [stack]                run the agent until it is stopped
+  run [options] [stack]      run the agent until it is stopped
   sync [options] [target]    sync once and wait until every object is ready or cannot progress
   plan [options] [target]    show what a sync would do, without writing anything
   graph [stack]              show the dependency graph by tier, as text, Mermaid or JSON
@@ -277,6 +277,7 @@ Options:
   --ref <ref>               the branch, tag or commit of the URL (default: its default branch)
   --path <folder>           the folder in the repository at the URL
   --token-env <name>        the environment variable with the token for the URL
+  --log-format <format>     format of the lines on stderr: text or json
   --one-pass                run one reconciliation pass and do not wait
   --timeout <duration>      maximum time to wait (default: "1h")
   --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks

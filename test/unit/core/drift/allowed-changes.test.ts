@@ -4,7 +4,7 @@ import { allowChange } from "../../../../src/core/drift/allowed-changes.ts";
 import { idOf } from "../../../../src/core/object/live-object.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import { inferAllowance, isAllowed } from "../../../../src/core/ownership/rules/allow-rules.ts";
-import { compilePattern } from "../../../../src/core/ownership/rules/managers.ts";
+import { compilePattern } from "../../../../src/core/ownership/rules/field-managers.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 
 const ROLES = {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { BOOK_MAX, identityOf, type OfferableDrift } from "../../../../src/core/offer/offer.ts";
 import { answerOffers, dropOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
-import { compilePattern } from "../../../../src/core/ownership/rules/managers.ts";
+import { compilePattern } from "../../../../src/core/ownership/rules/field-managers.ts";
 import {
   brief,
   found,

@@ -1,0 +1,151 @@
+import { randomUUID } from "node:crypto";
+import { resolve } from "node:path";
+import { type Dispatcher, request } from "undici";
+import { SourceError } from "../../core/base/errors.ts";
+import { checkReceiverUrl } from "../../core/config/values/network.ts";
+import type { Notification, ReceiverConfig } from "../../core/documents/notification.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { NotificationMetrics } from "../../ports/metrics-port.ts";
+import type { NotificationPort } from "../../ports/notification-port.ts";
+import { TokenFile } from "../files/token-file.ts";
+import { createHttpsAgent } from "../http/https-agent.ts";
+import { type Delivery, signatureHeader, slackBody } from "./payloads.ts";
+
+const QUEUE_LENGTH_MAX = 100;
+const REQUEST_TIMEOUT_MS = 10_000;
+const RETRY_DELAYS_MS = [1_000, 4_000, 15_000, 60_000];
+const RETRY_AFTER_MS_MAX = 60_000;
+const CLOSE_TIMEOUT_MS = 2_000;
+
+interface ReceiverOptions {
+  /** Names the receiver in the log, since its URL may be a secret. */
+  readonly name: string;
+  readonly cluster: string;
+  readonly configFolder: string;
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly httpsProxy: string | undefined;
+  readonly noProxy: string | undefined;
+  readonly clock: ClockPort;
+  readonly log: LogPort;
+  readonly metrics: NotificationMetrics;
+}
+
+interface Failure {
+  readonly reason: string;
+  /** `undefined`: a retry would not help. */
+  readonly retryAfterMs?: number;
+}
+
+/** Posts notifications to one URL, in order and in the background. */
+export class Receiver implements NotificationPort {
+  readonly #config: ReceiverConfig;
+  readonly #options: ReceiverOptions;
+  readonly #dispatcher: Dispatcher;
+  readonly #queue: Delivery[] = [];
+  #draining: Promise<void> | undefined;
+  #endPause: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(config: ReceiverConfig, options: ReceiverOptions) {
+    this.#config = config;
+    this.#options = options;
+    const { httpsProxy, noProxy } = options;
+    const connectTimeoutMs = REQUEST_TIMEOUT_MS;
+    this.#dispatcher = createHttpsAgent({ ca: undefined, httpsProxy, noProxy, connectTimeoutMs });
+  }
+
+  send(notification: Notification): void {
+    if (!this.#config.events.includes(notification.event)) return;
+    const { cluster, clock } = this.#options;
+    const time = new Date(clock.now()).toISOString();
+    this.#queue.push({ id: randomUUID(), time, cluster, ...notification });
+    const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
+    if (oldest !== undefined) this.#record(oldest, { reason: "the queue is full" });
+    this.#draining ??= this.#drain();
+  }
+
+  async close(): Promise<void> {
+    await new Promise<void>((done) => {
+      const cancel = this.#options.clock.after(CLOSE_TIMEOUT_MS, done);
+      void Promise.resolve(this.#draining).then(cancel).then(done);
+    });
+    this.#isClosed = true;
+    this.#endPause?.();
+    await this.#dispatcher.destroy();
+    await this.#draining;
+  }
+
+  async #drain(): Promise<void> {
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      this.#record(next, await this.#deliver(next));
+    }
+    this.#draining = undefined;
+  }
+
+  async #deliver(delivery: Delivery, retries = 0): Promise<Failure | undefined> {
+    const failure = await this.#post(delivery).catch((error: unknown) => this.#describe(error));
+    const delayMs = RETRY_DELAYS_MS[retries];
+    if (failure?.retryAfterMs === undefined || delayMs === undefined) return failure;
+    await this.#pause(Math.max(delayMs, failure.retryAfterMs));
+    return this.#isClosed ? failure : this.#deliver(delivery, retries + 1);
+  }
+
+  async #pause(delayMs: number): Promise<void> {
+    if (this.#isClosed) return;
+    await new Promise<void>((done) => {
+      this.#endPause = done;
+      this.#options.clock.after(delayMs, done);
+    });
+  }
+
+  async #post(delivery: Delivery): Promise<Failure | undefined> {
+    const { type, url, urlFile, urlEnv, secretFile, secretEnv } = this.#config;
+    const target = checkReceiverUrl(url ?? (await this.#readSecret(urlFile, urlEnv)));
+    if (!target.ok) return { reason: `its URL ${target.what}` };
+    const body = type === "slack" ? slackBody(delivery) : JSON.stringify(delivery);
+    const signature =
+      type === "slack" ? {} : signatureHeader(body, await this.#readSecret(secretFile, secretEnv));
+    const response = await request(target.value, {
+      method: "POST",
+      headers: { "content-type": "application/json", "user-agent": "lockstep", ...signature },
+      body,
+      dispatcher: this.#dispatcher,
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    });
+    await response.body.dump();
+    return findFailure(response);
+  }
+
+  async #readSecret(file: string | undefined, variable = ""): Promise<string> {
+    const { configFolder, variables } = this.#options;
+    if (file !== undefined) return new TokenFile(resolve(configFolder, file), "the file").read();
+    const value = variables[variable]?.trim() ?? "";
+    if (value !== "") return value;
+    throw new SourceError("unauthorized", `the variable ${variable} is empty or not set`);
+  }
+
+  /** Uses only the code of a network error, because its message may quote the URL. */
+  #describe(error: unknown): Failure {
+    if (error instanceof SourceError) return { reason: error.message };
+    if (this.#isClosed) return { reason: "no response before shutdown" };
+    if (!(error instanceof Error)) throw error;
+    const code = "code" in error && typeof error.code === "string" ? error.code : error.name;
+    return { reason: `the request failed (${code})`, retryAfterMs: 0 };
+  }
+
+  #record({ stack, event }: Delivery, failure: Failure | undefined): void {
+    const { log, metrics, name } = this.#options;
+    metrics.notified({ stack, outcome: failure === undefined ? "sent" : "dropped" });
+    if (failure === undefined) return;
+    log.warn(`dropped a notification: ${failure.reason}`, { stack, event, receiver: name });
+  }
+}
+
+function findFailure({ statusCode, headers }: Dispatcher.ResponseData): Failure | undefined {
+  if (statusCode < 300) return undefined;
+  const reason = `the receiver answered HTTP ${statusCode}`;
+  if (statusCode < 500 && statusCode !== 408 && statusCode !== 429) return { reason };
+  const seconds = Number(headers["retry-after"]) || 0;
+  return { reason, retryAfterMs: Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) };
+}

@@ -1,0 +1,117 @@
+import type { PassStep } from "../../agent/apply/executor.ts";
+import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { findChangedObjects } from "../../core/documents/status-predicates.ts";
+import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
+import { explainEdit } from "../../core/messages/drift.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import { findNewDrift, type ProgressTimes } from "./lines.ts";
+
+interface StatusChange {
+  /** `undefined` at the start of this agent's turn. */
+  readonly previous: StackStatus | undefined;
+  readonly next: StackStatus;
+}
+
+const OUTCOMES = {
+  written: "succeeded",
+  conflict: "conflicted with another write",
+  refused: "failed",
+};
+
+/** Logs what a pass wrote and what changed in the status, with the facts as fields. */
+export function logPass(
+  log: LogPort,
+  pass: StatusChange & { readonly steps: readonly PassStep[]; readonly times: ProgressTimes },
+): void {
+  const { previous, next, steps, times } = pass;
+  const about = { stack: next.name, commit: next.revision };
+  for (const drift of findNewDrift(previous, next, times)) {
+    const { id: object, action, path, manager } = drift;
+    log[action === "ignored" ? "info" : "warn"](`drift: ${explainEdit(drift)}`, {
+      ...about,
+      object,
+      action,
+      path,
+      manager,
+    });
+  }
+  for (const { id, why, kind } of steps) {
+    log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
+      ...about,
+      object: id,
+      action: why,
+      outcome: kind,
+    });
+  }
+  if (next === previous) return;
+  logRejection(log, pass);
+  logFindings(log, pass);
+  logObjects(log, pass);
+  const wasInSync = previous?.inSync === true && previous.revision === next.revision;
+  if (next.inSync && !wasInSync) log.info("the stack is in sync", about);
+}
+
+/** Logs each validation error of a commit once. */
+export function logRejection(log: LogPort, { previous, next }: StatusChange): void {
+  const known = previous?.tip === next.tip ? previous.problems : [];
+  for (const problem of findNew(next.problems, known, describeProblem)) {
+    const [, file = problem.where, line] = /^(.+?):(\d+)(?::\d+)?$/.exec(problem.where) ?? [];
+    const place = { file, ...(line !== undefined && { line: Number(line) }) };
+    log.error(`rejected the commit: ${describeProblem(problem)}`, {
+      stack: next.name,
+      commit: next.tip,
+      ...place,
+    });
+  }
+}
+
+function logFindings(log: LogPort, { previous, next }: StatusChange): void {
+  const stack = next.name;
+  for (const refusal of findNew(next.refusals, previous?.refusals, describeRefusal)) {
+    // The reconciler has already logged errors of the whole stack.
+    if (refusal.id !== "")
+      log.error(describeRefusal(refusal), { stack, object: refusal.id, code: refusal.code });
+  }
+  for (const objects of findNew(next.cycles, previous?.cycles, String)) {
+    log.error("dependency cycle", { stack, objects });
+  }
+  for (const orphan of findNew(
+    next.orphans,
+    previous?.orphans,
+    ({ id, action }) => `${id} ${action}`,
+  )) {
+    log.info(`orphan: ${orphan.reason}`, { stack, object: orphan.id, action: orphan.action });
+  }
+}
+
+function logObjects(log: LogPort, { previous, next }: StatusChange): void {
+  const { changed, replaced } = findChangedObjects(previous, next);
+  for (const { id, phase, action, cause, blockers } of findNew(changed, replaced, stateOf)) {
+    if (previous === undefined && phase === "Ready") continue;
+    const reasons = [
+      ...(cause === undefined ? [] : [explainCause(cause)]),
+      ...blockers.map((each) => explainHeld(each, String)),
+    ];
+    const message = reasons.join("; ") || `entered phase ${phase}`;
+    log[phase === "Stalled" ? "warn" : "info"](message, {
+      stack: next.name,
+      object: id,
+      action,
+      phase,
+    });
+  }
+}
+
+function stateOf({ id, phase, blockers }: ObjectStatus): string {
+  return [id, phase, ...blockers.flatMap(({ to, reason }) => [to, reason])].join(" ");
+}
+
+function findNew<Item>(
+  items: readonly Item[],
+  before: readonly Item[] | undefined,
+  keyOf: (item: Item) => string,
+): readonly Item[] {
+  const known = new Set(before?.map(keyOf));
+  return items.filter((item) => !known.has(keyOf(item)));
+}

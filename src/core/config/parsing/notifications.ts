@@ -1,0 +1,34 @@
+import { z } from "zod";
+import { NOTIFICATION_EVENTS } from "../../documents/notification.ts";
+import { checkReceiverUrl } from "../values/network.ts";
+import { CHECK_TEXT } from "../values/text.ts";
+import { section, text } from "./fields.ts";
+
+const optional = text(CHECK_TEXT.plain).optional();
+
+/** An entry of `stacks[].notifications`. */
+export const receiverConfig = section({
+  type: z.enum(["slack", "webhook"]),
+  url: text(checkReceiverUrl).optional(),
+  urlFile: optional,
+  urlEnv: optional,
+  secretFile: optional,
+  secretEnv: optional,
+  events: z.array(z.enum(NOTIFICATION_EVENTS)).default([...NOTIFICATION_EVENTS]),
+})
+  .refine(({ url, urlFile, urlEnv }) => countSet(url, urlFile, urlEnv) === 1, {
+    message: "needs one URL",
+    params: { expected: "exactly one of url, urlFile and urlEnv" },
+  })
+  .refine((each) => each.type !== "webhook" || countSet(each.secretFile, each.secretEnv) === 1, {
+    message: "needs one signing secret",
+    params: { expected: "exactly one of secretFile and secretEnv" },
+  })
+  .refine((each) => each.type !== "slack" || countSet(each.secretFile, each.secretEnv) === 0, {
+    message: "has a signing secret, but Slack messages are not signed",
+    params: { expected: "type: webhook, or no secretFile and secretEnv" },
+  });
+
+function countSet(...values: readonly unknown[]): number {
+  return values.filter((value) => value !== undefined).length;
+}

@@ -1,0 +1,109 @@
+import { createHmac } from "node:crypto";
+import { expect, onTestFinished, test } from "vitest";
+import { Receiver } from "../../src/adapters/notifications/receiver.ts";
+import type { ReceiverConfig } from "../../src/core/documents/notification.ts";
+import { startReceiver } from "../support/network/webhook-receiver.ts";
+import { eventually } from "../support/runner/eventually.ts";
+
+const DRIFT = {
+  event: "drift",
+  stack: "shop",
+  commit: "abc",
+  summary: "drift",
+  details: [],
+} as const;
+
+/** Its timers fire at once, and their delays are recorded. */
+function open(config: Partial<ReceiverConfig>, variables = {}) {
+  const [delays, outcomes, warnings] = [[], [], []];
+  function after(delayMs: number, callback: () => void): () => void {
+    delays.push(delayMs);
+    const timer = setImmediate(callback);
+    return () => clearImmediate(timer);
+  }
+  const receiver = new Receiver(
+    { type: "slack", events: ["drift"], ...config },
+    {
+      name: "notifications[0]",
+      cluster: "prod",
+      configFolder: import.meta.dirname,
+      variables,
+      clock: { now: () => 0, after },
+      log: { warn: (message) => warnings.push(message) },
+      metrics: { notified: ({ outcome }) => outcomes.push(outcome) },
+    },
+  );
+  onTestFinished(async () => receiver.close());
+  async function deliver(notification = DRIFT): Promise<string> {
+    receiver.send(notification);
+    return eventually("the delivery ends", () => outcomes.shift());
+  }
+  return { receiver, deliver, delays, warnings };
+}
+
+test("a webhook is signed, filtered by event, and repeated unchanged after Retry-After", async () => {
+  const { url, requests } = await startReceiver((response, count) =>
+    response.writeHead(count === 1 ? 429 : 204, { "retry-after": "7" }).end(),
+  );
+  const { receiver, deliver, delays } = open(
+    { type: "webhook", url, secretEnv: "KEY" },
+    { KEY: "key\n" },
+  );
+  receiver.send({ ...DRIFT, event: "fight" });
+  expect([await deliver(), delays]).toEqual(["sent", [7_000]]);
+  const [{ body, headers }, retry] = requests;
+  expect(retry.body).toBe(body);
+  expect(JSON.parse(body)).toEqual({
+    ...DRIFT,
+    id: expect.any(String),
+    cluster: "prod",
+    time: "1970-01-01T00:00:00.000Z",
+  });
+  expect(headers["x-lockstep-signature-256"]).toBe(
+    `sha256=${createHmac("sha256", "key").update(body).digest("hex")}`,
+  );
+});
+
+test("text from the cluster cannot mention, link or leave its code block in Slack", async () => {
+  const { url, requests } = await startReceiver();
+  await open({ url }).deliver({ ...DRIFT, details: ["``` <!channel> & <x|y>"] });
+  expect(JSON.parse(requests[0].body).text).toBe(
+    "shop on prod: drift\n```\n''' &lt;!channel&gt; &amp; &lt;x|y&gt;\n```",
+  );
+});
+
+test.each([
+  [503, 5],
+  [404, 1],
+  [307, 1],
+  [0, 5],
+])("status %i (0: a reset) is tried %i times", async (status, attempts) => {
+  const { url, requests } = await startReceiver((response) =>
+    status === 0 ? response.destroy() : response.writeHead(status, { location: "/other" }).end(),
+  );
+  const { deliver, warnings } = open({ url });
+  expect([await deliver(), requests.length, warnings.length]).toEqual(["dropped", attempts, 1]);
+  expect(warnings[0]).not.toContain("s3cret");
+});
+
+test.each([
+  [{ urlEnv: "UNSET" }, "the variable UNSET is empty or not set"],
+  [{ urlEnv: "WRONG" }, "its URL is not a valid"],
+  [{ urlFile: "missing" }, "missing cannot be read"],
+])("%o is logged and not retried", async (config, warning) => {
+  const { deliver, warnings, delays } = open(config, { WRONG: "s3cret" });
+  expect([await deliver(), warnings, delays]).toEqual([
+    "dropped",
+    [expect.stringContaining(warning)],
+    [],
+  ]);
+});
+
+test("a receiver that never answers holds at most 100 notifications, and does not block shutdown", async () => {
+  const { url } = await startReceiver(() => undefined);
+  const { receiver, warnings } = open({ url });
+  for (let count = 0; count < 102; count += 1) receiver.send(DRIFT);
+  expect(warnings).toEqual(["dropped a notification: the queue is full"]);
+  await receiver.close();
+  expect(warnings).toHaveLength(102);
+});
