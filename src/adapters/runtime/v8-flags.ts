@@ -6,7 +6,9 @@ const NEWEST_TESTED_NODE = 26;
 const FLAGS = [
   // By default, the heap grows to four times the live data before it is collected.
   "--heap-growing-percent=40",
-  // Optimizing undici's WebAssembly HTTP parser takes about 20 MiB, for no measurable gain.
+  // Keeps the young generation at its size after start-up. On Node 24, it would grow by about 100 MiB.
+  "--semi-space-growth-factor=1",
+  // Optimizing undici's WebAssembly HTTP parser takes about 20 MiB.
   "--no-wasm-tier-up",
   "--no-wasm-dynamic-tiering",
 ];

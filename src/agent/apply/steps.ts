@@ -1,3 +1,4 @@
+import { escapePathComponent } from "fast-json-patch";
 import pLimit from "p-limit";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
@@ -134,7 +135,7 @@ async function removeRequest({ ref, live }: AnswerStep, cluster: ClusterPort): P
 }
 
 function patchOf(live: JsonObject): readonly JsonPatchOperation[] {
-  const key = CONTROL_KEYS.revert.replaceAll("/", "~1");
+  const key = escapePathComponent(CONTROL_KEYS.revert);
   return [
     { op: "remove", path: `/metadata/annotations/${key}` },
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
