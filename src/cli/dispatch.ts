@@ -28,32 +28,15 @@ type Doing = Exclude<Command, { readonly text: string }>;
  * @throws {AgentError} when the world refuses the whole; `main.ts` says it in one sentence.
  */
 export async function runCommand(command: Doing, outside: Outside): Promise<number> {
-  switch (command.name) {
-    case "demo":
-      return (await import("./commands/demo/command.ts")).runDemo(command, outside);
-    case "init":
-      return (await import("./commands/setup/init.ts")).initConfig(command, outside);
-    case "plan":
-    case "sync":
-      return runOnSource(command, outside);
-    case "adopt":
-    case "blame":
-    case "consumers":
-    case "disown":
-    case "release":
-      return runOnObjects(command, outside);
-    case "check":
-    case "cluster":
-    case "drift":
-    case "graph":
-    case "install":
-    case "resume":
-    case "run":
-    case "status":
-    case "suspend":
-    case "validate":
-      return runOnStacks(command, outside);
+  if (command.name === "demo") {
+    return (await import("./commands/demo/command.ts")).runDemo(command, outside);
   }
+  if (command.name === "init") {
+    return (await import("./commands/setup/init.ts")).initConfig(command, outside);
+  }
+  if (command.name === "plan" || command.name === "sync") return runOnSource(command, outside);
+  const namesObjects = "id" in command || "ids" in command || "target" in command;
+  return namesObjects ? runOnObjects(command, outside) : runOnStacks(command, outside);
 }
 
 async function runOnSource(

@@ -78,8 +78,9 @@ export function permissionsOf(
     ...orphanNeeds(content),
     ...dependencyNeeds(content),
   ];
-  if (stack.serviceAccount === undefined)
+  if (stack.serviceAccount === undefined) {
     return { agent: expand([...own, ...objects], resources), tenant: [] };
+  }
   own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
   return { agent: expand(own, resources), tenant: expand(objects, resources) };
 }

@@ -36,8 +36,9 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
 }
 
 function completionOf(shell: string, program: Program): Parsed<Command> {
-  if (!SHELLS.includes(shell))
+  if (!SHELLS.includes(shell)) {
     return refuse([argumentProblem(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`)]);
+  }
   return { ok: true, value: { name: "completion", text: completionScript(shell, program) } };
 }
 

@@ -170,7 +170,7 @@ export function textOf(values: Values, key: string): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
 
-export function previewOf(values: Values): PreviewOf {
+function previewOf(values: Values): PreviewOf {
   const [ref, folder] = [textOf(values, "ref"), textOf(values, "path")];
   return { ...(ref === undefined ? {} : { ref }), ...(folder === undefined ? {} : { folder }) };
 }

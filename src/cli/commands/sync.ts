@@ -1,6 +1,6 @@
 import { confirmPrune } from "../../agent/operations/controls.ts";
 import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
-import { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { Command } from "../arguments/command.ts";
@@ -29,8 +29,9 @@ export async function syncStacks(
     if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
       return withWrongCommit(stack, confirmedPrune);
     }
-    if (await isNewAndUnreachable(stack, command.timeoutMs))
+    if (await isNewAndUnreachable(stack, command.timeoutMs)) {
       return { ...stack.status, inSync: false, refusals: stack.errors.list() };
+    }
     return syncStack(stack, {
       signal: outside.signal,
       schedule: outside.schedule,
