@@ -1,5 +1,6 @@
-import { type JsonObject, objectAt } from "../../core/object/json.ts";
-import { uidOf } from "../../core/object/live-object.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../core/object/json.ts";
+import { isBuiltInKind } from "../../core/object/kind-family.ts";
+import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import type { Following } from "../../ports/cluster-port.ts";
@@ -65,6 +66,7 @@ export class Responses {
       .find((each) => each !== undefined);
     const written = this.#written.get(key);
     if (written === undefined) return seen;
+    if (seen !== undefined && isTruncated(seen, written)) return written;
     const ahead = watches.filter((each) => hasCaughtUp(each.state(), written));
     // Membership comes from the lists by label, so the write is kept until one of those has it.
     if (ahead.some(({ selection }) => selection.name === "")) this.#written.delete(key);
@@ -73,4 +75,14 @@ export class Responses {
       ? seen
       : written;
   }
+}
+
+/** For a moment after a CRD changes, open watches still drop the fields that its old schema lacks. */
+function isTruncated(seen: JsonObject, written: JsonObject): boolean {
+  return (
+    resourceVersionOf(seen) === resourceVersionOf(written) &&
+    seen["apiVersion"] === written["apiVersion"] &&
+    !isBuiltInKind(seen) &&
+    !isJsonEqual(seen["spec"], written["spec"])
+  );
 }

@@ -28,7 +28,7 @@ const FULL = `
   8.1.0          | none           | VersionUnknown wants 8.1.0 has status reports no version
   8.1.0          | empty          | VersionUnknown wants 8.1.0 has status reports no version
   8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is not a valid version
-  8.1.0          | 8              | VersionUnknown wants 8.1.0 has 8 is not a valid version
+  8.1.0          | 8              | VersionUnknown wants 8.1.0 has 8 may be above or below 8.1.0; use a more specific version
 `;
 
 /** The same by Elastic's own rule: major and minor count. */

@@ -6,15 +6,17 @@ import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
 import { isJsonEqual, type JsonObject } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { VersionReadings } from "../../ownership/api-versions.ts";
-import { EMPTY_SET, type FieldSet, unionAll } from "../../ownership/fields/field-set.ts";
+import { EMPTY_SET, type FieldSet, leavesOf, unionAll } from "../../ownership/fields/field-set.ts";
 import {
   isOwnEntry,
   type ManagerEntry,
   readManagerEntries,
 } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
+import { resolvePath } from "../../ownership/fields/resolution.ts";
 import type { Move } from "../../ownership/transfer.ts";
 import { ask, type World } from "../context/world.ts";
 import type { Intent } from "../desired/intent.ts";
@@ -158,12 +160,22 @@ function judge(seen: Base): Judgement {
   if (isJsonEqual(item.memory.verified ?? null, present)) return "verified";
   const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
   if (world.look.hasReceipt?.(verification) === true) return "verified";
+  if (lacksOwnedField(seen) && !isFreshlySeen(seen)) return "asking";
   const answer = answerDryRun(seen);
   if (answer === undefined) return "asking";
   if (answer.kind === "accepted") return { kind: "applied", object: answer.object };
   const { refusal } = answer;
   if (refusal.code === "conflict") return isFreshlySeen(seen) ? "stale" : "asking";
   return refusal.code === "webhook-failed" ? "unknown" : { kind: "refused", refusal };
+}
+
+/** A real removal also ends our ownership. This is how an event looks that was sent under a CRD's previous schema. */
+function lacksOwnedField({ live, world }: Base): boolean {
+  const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, world.look.rules.manager);
+  return (
+    own !== undefined &&
+    leavesOf(own.fields).some((path) => resolvePath(live, path).kind === "missing")
+  );
 }
 
 /** Asks for what is newer than the cache, once in a pass. */
