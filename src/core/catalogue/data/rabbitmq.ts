@@ -34,15 +34,13 @@ export const RABBITMQ: Integration = {
     },
     { kind: "*.rabbitmq.com", ready: "condition(Ready)" },
   ],
-  associations: [
-    ...TOPOLOGY.map((kind) => ({
-      kind,
-      field: "spec.rabbitmqClusterReference",
-      target: "RabbitmqCluster.rabbitmq.com",
-      gate: "ready",
-      optional: true,
-    })),
-  ],
+  associations: TOPOLOGY.map((kind) => ({
+    kind,
+    field: "spec.rabbitmqClusterReference",
+    target: "RabbitmqCluster.rabbitmq.com",
+    gate: "ready",
+    optional: true,
+  })),
   secrets: {
     references: [
       {

@@ -16,15 +16,13 @@ export const KAPP_CONTROLLER: Integration = {
     { kind: "PackageInstall.packaging.carvel.dev", ...RECONCILED },
     { kind: "PackageRepository.packaging.carvel.dev", ...RECONCILED },
   ],
-  associations: [
-    ...["App.kappctrl.k14s.io", "PackageInstall.packaging.carvel.dev"].map((kind) => ({
-      kind,
-      field: "spec.serviceAccountName",
-      target: "ServiceAccount",
-      gate: "exists",
-      optional: true,
-    })),
-  ],
+  associations: ["App.kappctrl.k14s.io", "PackageInstall.packaging.carvel.dev"].map((kind) => ({
+    kind,
+    field: "spec.serviceAccountName",
+    target: "ServiceAccount",
+    gate: "exists",
+    optional: true,
+  })),
   secrets: {
     references: [
       {

@@ -31,15 +31,13 @@ export const CROSSPLANE: Integration = {
     { kind: "*.crossplane.io", ...MANAGED },
     { kind: "*.upbound.io", ...MANAGED },
   ],
-  associations: [
-    ...["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({
-      kind,
-      field: "spec.runtimeConfigRef",
-      target: "DeploymentRuntimeConfig.pkg.crossplane.io",
-      gate: "exists",
-      optional: true,
-    })),
-  ],
+  associations: ["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({
+    kind,
+    field: "spec.runtimeConfigRef",
+    target: "DeploymentRuntimeConfig.pkg.crossplane.io",
+    gate: "exists",
+    optional: true,
+  })),
   ownership: {
     allow: [
       {
