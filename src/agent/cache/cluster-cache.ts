@@ -18,6 +18,7 @@ import {
 import type { Sighting } from "../../core/object/sighting.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
+import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
 import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
 import type { Following } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../access/fallback-watch.ts";
@@ -38,6 +39,7 @@ import { DigestKeys } from "./digest-keys.ts";
 import { listMembers, MemberKinds } from "./member-kinds.ts";
 import { PodIndex, podSelections } from "./pods.ts";
 import { References } from "./references.ts";
+import { RelatedObjects } from "./related.ts";
 import { Responses } from "./responses.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { Watches } from "./watches.ts";
@@ -89,6 +91,7 @@ export class ClusterCache {
   readonly #autoscalers: Autoscalers;
   readonly #references: References;
   readonly #digestKeys: DigestKeys;
+  readonly #related: RelatedObjects;
   readonly #responses = new Responses();
   readonly #pods = new PodIndex();
   readonly #sightings = new Map<ObjectKey, Sighting>();
@@ -115,6 +118,7 @@ export class ClusterCache {
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches);
     this.#references = new References(setup, this.watches);
+    this.#related = new RelatedObjects(this.watches);
     this.#digestKeys = new DigestKeys(setup);
   }
 
@@ -146,8 +150,18 @@ export class ClusterCache {
       index.references.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#ownWatches, options.mayWrite);
-    // Nothing below waits, so all parts show the same moment.
+    // Nothing waits after the last refresh, so all parts show the same moment.
     const changed = this.#refresh(index);
+    if (this.#related.needsNewWatch) {
+      // Only the live objects show which related objects are needed.
+      this.watches.set([
+        ...this.watches.all.map(({ selection }) => selection),
+        ...this.#related.selections,
+      ]);
+      await this.watches.waitForInitialLists();
+      for (const key of this.#refresh(index)) changed.add(key);
+      if (this.#related.needsNewWatch) this.#queue.requestPass();
+    }
     if (changed.size > 0 || this.#version === 0) this.#version += 1;
     return {
       index,
@@ -181,6 +195,15 @@ export class ClusterCache {
   close(): void {
     this.watches.set([]);
     this.#ownWatches.set([]);
+  }
+
+  /** What else has to be read to judge an object under the last observed revision. */
+  relatedOf(key: ObjectKey, object: JsonObject): Related | undefined {
+    return findRelated(
+      object,
+      this.#setup.rules.versionPaths,
+      this.#revision?.index.versionGated.has(key) === true,
+    );
   }
 
   noteWritten(key: ObjectKey, object: JsonObject): void {
@@ -282,7 +305,8 @@ export class ClusterCache {
       ...members,
       ...refs.slice(0, NAMED_MAX).map(namedSelection),
       ...index.podSelections,
-      ...refs.flatMap((ref) => podSelections(bodyOfRef(ref))),
+      ...refs.flatMap((ref) => podSelections(bodyOfRef(ref), this.#setup.rules.versionPaths)),
+      ...this.#related.selections,
       ...(await this.#autoscalers.select(index)),
       ...this.#references.selections,
     ]);
@@ -309,7 +333,7 @@ export class ClusterCache {
     }
   }
 
-  #refresh(index: RevisionIndex): ReadonlySet<ObjectKey> {
+  #refresh(index: RevisionIndex): Set<ObjectKey> {
     const { written } = this.#responses;
     const sources: Iterable<ObjectKey>[] = [
       this.#dirty,
@@ -336,6 +360,7 @@ export class ClusterCache {
     this.#needsResync = false;
     for (const key of keys) {
       for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
+      for (const key of keys) for (const reader of this.#related.readersOf(key)) keys.add(reader);
     }
     for (const key of keys) {
       const watches = this.watches.covering(key);
@@ -387,7 +412,8 @@ export class ClusterCache {
   #refreshReading(key: ObjectKey): boolean {
     const sighting = this.#sightings.get(key);
     const object = sighting?.kind === "present" ? sighting.object : undefined;
-    const { pods, replicaSets } = this.#pods.track(key, object);
+    const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
+    const related = this.#related.track(key, object && this.relatedOf(key, object));
     if (object === undefined) return this.#readings.delete(key);
     const facts =
       this.#facts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
@@ -396,6 +422,7 @@ export class ClusterCache {
       before?.object === object &&
       before.facts === facts &&
       isSameList(before.pods, pods) &&
+      isSameList(before.related ?? [], related ?? []) &&
       isSameList(before.replicaSets, replicaSets)
     ) {
       return false;
@@ -404,6 +431,7 @@ export class ClusterCache {
       object,
       pods,
       replicaSets,
+      related,
       facts,
       readAtMs: this.#setup.ports.clock.now(),
       source: "cache",

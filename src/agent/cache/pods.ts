@@ -1,4 +1,5 @@
 import { compareText } from "../../core/base/text.ts";
+import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
 import { isSelected } from "../../core/object/label-index.ts";
 import { idOf } from "../../core/object/live-object.ts";
@@ -15,8 +16,8 @@ type Pods = Pick<RolloutReading, "pods" | "replicaSets">;
 const NO_PODS: Pods = { pods: [], replicaSets: [] };
 
 /** The watches that show the pods of an object. */
-export function podSelections(object: JsonObject): readonly Selection[] {
-  const selection = podSelectionOf(object);
+export function podSelections(object: JsonObject, paths: VersionPaths): readonly Selection[] {
+  const selection = podSelectionOf(object, paths);
   if (selection === undefined) return [];
   const { namespace } = idOf(object);
   const pods = podSelection("Pod", namespace);
@@ -65,11 +66,11 @@ export class PodIndex {
   }
 
   /** The pods and ReplicaSets that a workload selects. From now on `update` reports their changes for it. */
-  track(key: ObjectKey, workload: JsonObject | undefined): Pods {
+  track(key: ObjectKey, workload: JsonObject | undefined, paths: VersionPaths): Pods {
     const before = this.#workloads.get(key);
     if (before !== undefined) this.#workloadsByLabel.delete(before.label, key);
     this.#workloads.delete(key);
-    const selection = workload && podSelectionOf(workload);
+    const selection = workload && podSelectionOf(workload, paths);
     if (selection === undefined) return NO_PODS;
     const { selector, hasReplicaSets } = selection;
     const label = indexKeys(scopeOfKey(key).namespace, objectAt(selector, "matchLabels")).reduce(

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import {
@@ -9,7 +10,8 @@ import {
 } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
-import { type RestartRules, restartChoice, templateOf } from "../../core/restart/rules.ts";
+import { findOperatorSources } from "../../core/restart/operator-sources.ts";
+import { restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { sourceId } from "../../core/restart/source-view.ts";
 import { findSources } from "../../core/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
@@ -28,6 +30,7 @@ export interface RevisionIndex {
   readonly references: readonly Reference[];
   /** Targets of edges that are not in Git. They gate, but are never written. */
   readonly outerTargets: readonly ObjectId[];
+  readonly versionGated: ReadonlySet<ObjectKey>;
 }
 
 /** A Secret or ConfigMap that a workload uses. */
@@ -44,6 +47,7 @@ export function indexRevision({ manifests, graph }: Desired, setup: Setup): Revi
   const targets = graph.edges.filter((edge) => !edge.informational).map(({ target }) => target);
   return {
     ...index,
+    versionGated: findVersionGated(graph.edges),
     outerTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
   };
 }
@@ -67,7 +71,7 @@ export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
 function indexManifests(
   manifests: readonly Manifest[],
   { rules, parent }: Setup,
-): Omit<RevisionIndex, "outerTargets"> {
+): Omit<RevisionIndex, "outerTargets" | "versionGated"> {
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
@@ -77,7 +81,7 @@ function indexManifests(
       parent.namespace,
     ),
     podSelections: uniqueBy(
-      manifests.flatMap(({ body }) => podSelections(body)),
+      manifests.flatMap(({ body }) => podSelections(body, rules.versionPaths)),
       selectionKey,
     ),
     autoscalers: uniqueBy(
@@ -86,15 +90,20 @@ function indexManifests(
       ),
       ({ kind, namespace }) => `${kind}/${namespace}`,
     ),
-    references: manifests.flatMap((each) => findReferences(each, rules.restarts)),
+    references: manifests.flatMap((each) => findReferences(each, rules)),
   };
 }
 
-function findReferences({ id, body }: Manifest, rules: RestartRules): readonly Reference[] {
-  const template = templateOf(id, rules);
+function findReferences(
+  manifest: Manifest,
+  { restarts, associations }: Setup["rules"],
+): readonly Reference[] {
+  const { id, body } = manifest;
   const choice = restartChoice(body);
-  if (rules.watch === "off" || template === undefined || choice === "off") return [];
-  return findSources(body, template, rules).map((source) => ({
+  if (restarts.watch === "off" || choice === "off") return [];
+  const template = templateOf(id, restarts);
+  const ofPods = template === undefined ? [] : findSources(body, template, restarts);
+  return [...ofPods, ...findOperatorSources(manifest, associations)].map((source) => ({
     id: sourceId(source, id.namespace),
     isRequested: choice === "on",
   }));

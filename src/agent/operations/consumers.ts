@@ -47,6 +47,7 @@ export async function findConsumers(stack: Reconciler, asked: ObjectId): Promise
       consumers: describeConsumers(id, desired.manifests, {
         agent: rules.manager,
         restarts: rules.restarts,
+        associations: rules.associations,
         sighting,
         modeOf: (manifest) => modeOf(manifest, rules).mode,
       }),

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../core/base/errors.ts";
+import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import {
   type ObjectKey,
@@ -15,10 +16,15 @@ import type {
 } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
-import { labelSelectorText, podSelectionOf } from "../../core/rollout/pods/selector.ts";
+import {
+  labelSelectorText,
+  type PodSelection,
+  podSelectionOf,
+} from "../../core/rollout/pods/selector.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import { NO_FACTS } from "../cache/cluster-cache.ts";
+import { ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
+import { listRelated } from "../cache/related.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 
 export type QueryAnswer = { readonly object: ObjectKey } & (
@@ -40,8 +46,18 @@ export type ClusterQuery = Query<
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
 
+/** Decides which other objects belong to a rollout. */
+interface RolloutScope {
+  readonly paths: VersionPaths;
+  readonly cache: Pick<ClusterCache, "relatedOf">;
+}
+
 /** Answers a query about one object. An API error is an answer too. */
-export async function queryCluster(query: ClusterQuery, ports: Ports): Promise<QueryAnswer> {
+export async function queryCluster(
+  query: ClusterQuery,
+  ports: Ports,
+  scope: RolloutScope,
+): Promise<QueryAnswer> {
   const { cluster } = ports;
   const { ask, ref } = query;
   const object = objectKey(ref.id);
@@ -49,7 +65,7 @@ export async function queryCluster(query: ClusterQuery, ports: Ports): Promise<Q
     case "object":
       return { ask, object, value: await read(ref, cluster) };
     case "rollout":
-      return { ask: "object", object, ...(await readRollout(ref, ports)) };
+      return { ask: "object", object, ...(await readRollout(ref, ports, scope)) };
     case "source": {
       const seen = await read(ref, cluster);
       const sighting =
@@ -79,6 +95,7 @@ function asUnreadable(error: unknown): Sighting {
 async function readRollout(
   ref: ObjectRef,
   { cluster, clock }: Ports,
+  { paths, cache }: RolloutScope,
 ): Promise<{ readonly value: Sighting; readonly reading?: RolloutReading }> {
   const readAtMs = clock.now();
   try {
@@ -90,10 +107,19 @@ async function readRollout(
     const value = await cluster.read(ref);
     if (value.kind !== "present") return { value };
     const { object } = value;
-    const pods = await readPods(ref, object, cluster);
+    const pods = await readPods(ref, podSelectionOf(object, paths), cluster);
+    const wanted = cache.relatedOf(objectKey(ref.id), object);
+    const related = wanted && (await listRelated(wanted, cluster));
     return {
       value,
-      reading: { object, ...pods, facts: served?.facts ?? NO_FACTS, readAtMs, source: "fresh" },
+      reading: {
+        object,
+        ...pods,
+        related,
+        facts: served?.facts ?? NO_FACTS,
+        readAtMs,
+        source: "fresh",
+      },
     };
   } catch (error) {
     return { value: asUnreadable(error) };
@@ -102,10 +128,9 @@ async function readRollout(
 
 async function readPods(
   ref: ObjectRef,
-  object: JsonObject,
+  wanted: PodSelection | undefined,
   cluster: ClusterPort,
 ): Promise<Pick<RolloutReading, "pods" | "replicaSets">> {
-  const wanted = podSelectionOf(object);
   if (wanted === undefined) return { pods: [], replicaSets: [] };
   const { hasReplicaSets } = wanted;
   const labelSelector = labelSelectorText(wanted.selector);

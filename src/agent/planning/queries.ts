@@ -97,7 +97,11 @@ export class Queries {
     return this.#parts.requests.run({
       keys: [key],
       waitMs: this.#extensions.get(key)?.waitMs,
-      send: async () => queryCluster(query, ports),
+      send: async () =>
+        queryCluster(query, ports, {
+          paths: this.#parts.setup.rules.versionPaths,
+          cache: this.#parts.cache,
+        }),
       onLate: (answer, durationMs) => {
         // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
         if (isSuccessfulRead(answer)) {

@@ -1,17 +1,27 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
+import { invariant } from "../base/invariant.ts";
+import { CATALOGUE } from "../catalogue/catalogue.ts";
 import { type FieldPath, fieldAt, memberPath } from "../expression/field-path.ts";
+import { parseFieldPath } from "../expression/parser.ts";
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
-import { isElasticKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
+import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../object/live-object.ts";
 import { kindKey } from "../object/object-id.ts";
 
 /** Where a kind without a pod template says its version. */
 export interface VersionPath {
   readonly declared: FieldPath;
-  readonly running: FieldPath;
+  /** Without it, the running version is read from the object's pods. */
+  readonly running?: FieldPath | undefined;
+  /** The container whose image tag is a pod's version. Pods without it are ignored. */
+  readonly container?: string | undefined;
+  /** A pod label whose value is the object's name. Without it, pods are found by their owner references. */
+  readonly podLabel?: string | undefined;
+  /** The replica count, if it is not `spec.replicas`. */
+  readonly replicas?: FieldPath | undefined;
 }
 
-/** Version paths by kind (`Kind.group`). Kinds that are not listed use `spec.version` and `status.version`. */
+/** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
 export type VersionPaths = ReadonlyMap<string, VersionPath>;
 
 /** Where in a pod, or a pod template, the version stands. */
@@ -24,6 +34,15 @@ const DEFAULT_PATH: VersionPath = {
   declared: memberPath(["spec", "version"]),
   running: memberPath(["status", "version"]),
 };
+const BUILT_IN: VersionPaths = new Map(
+  CATALOGUE.flatMap(({ health = [] }) => health).flatMap(({ kind, version }) => {
+    if (version === undefined) return [];
+    const [running, replicas] = [version.running, version.replicas].map((text) =>
+      text === undefined ? undefined : compilePath(text),
+    );
+    return [[kind, { ...version, declared: compilePath(version.declared), running, replicas }]];
+  }),
+);
 const VERSION_LABEL = "app.kubernetes.io/version";
 const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
 
@@ -35,7 +54,7 @@ const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
  */
 export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   if (workloadFamilyOf(body) === undefined) {
-    return textOf(body, versionPathOf(body, paths).declared);
+    return textOf(body, versionRuleOf(body, paths).declared);
   }
   const shape = podShapeOf(body);
   const place = shape === undefined ? undefined : findVersionPlace(shape);
@@ -44,7 +63,18 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
 
 /** The version text that a kind without visible pods reports in its status. */
 export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
-  return textOf(body, versionPathOf(body, paths).running);
+  const { running } = versionRuleOf(body, paths);
+  return running && textOf(body, running);
+}
+
+/** Whether only its pods can tell which version a custom resource runs. */
+export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean {
+  if (isBuiltInKind(body) || declaredVersion(body, paths) === undefined) return false;
+  const path = versionRuleOf(body, paths);
+  return (
+    path.running === undefined ||
+    (path === DEFAULT_PATH && reportedVersion(body, paths) === undefined)
+  );
 }
 
 /** The first place at which a pod or a pod template says a version; `undefined` when it says none. */
@@ -73,10 +103,12 @@ export function versionAtPlace(shape: JsonObject, place: VersionPlace): string |
   }
 }
 
-/** Whether the spec asks for nothing to run: replicas 0, or count 0 for Elastic kinds. */
-export function isScaledToNothing(body: JsonObject): boolean {
-  if (numberAt(body, "spec", "replicas") === 0) return true;
-  return isElasticKind(body) && numberAt(body, "spec", "count") === 0;
+/** Whether the spec asks for zero replicas. */
+export function isScaledToNothing(body: JsonObject, paths?: VersionPaths): boolean {
+  const { replicas } = versionRuleOf(body, paths);
+  return (
+    (replicas === undefined ? numberAt(body, "spec", "replicas") : fieldAt(body, replicas)) === 0
+  );
 }
 
 /**
@@ -101,13 +133,32 @@ function containerOf(shape: JsonObject, name: string): Json | undefined {
   return listAt(shape, "spec", "containers").find((each) => textAt(each, "name") === name);
 }
 
-function versionPathOf(body: JsonObject, paths: VersionPaths): VersionPath {
-  return paths.get(kindKey(idOf(body))) ?? DEFAULT_PATH;
+/** A configured entry keeps the catalogue's `podLabel` and `replicas` unless it sets them. */
+export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
+  const kind = kindKey(idOf(body));
+  const [own, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
+  if (own === undefined || builtIn === undefined) return own ?? builtIn ?? DEFAULT_PATH;
+  return {
+    ...own,
+    podLabel: own.podLabel ?? builtIn.podLabel,
+    replicas: own.replicas ?? builtIn.replicas,
+  };
+}
+
+function compilePath(text: string): FieldPath {
+  const parsed = parseFieldPath(text);
+  invariant(parsed.ok, `the catalogue has the invalid version path ${text}`);
+  return parsed.value;
 }
 
 function textOf(body: JsonObject, path: FieldPath): string | undefined {
   const found = fieldAt(body, path);
-  return typeof found === "string" ? filled(found) : undefined;
+  // A number in an unknown kind's spec.version is often a schema revision, and 1.10 has lost its zero.
+  if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared)
+    return String(found);
+  if (typeof found !== "string") return undefined;
+  const isImage = found.includes(":") && !found.startsWith("sha256:");
+  return filled(isImage ? (imageVersion(found) ?? found) : found);
 }
 
 function filled(text: string | undefined): string | undefined {

@@ -1,3 +1,4 @@
+import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { declaredVersion, type VersionPaths } from "./declared-version.ts";
 import type { Edge } from "./model/edge.ts";
@@ -24,4 +25,18 @@ export function findUnversioned(
 /** A Secret that describes a target outside of the cluster has no version of its own to declare. */
 export function asksForVersion({ gate, informational, external }: Edge): boolean {
   return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
+}
+
+/** The objects whose running version decides a gate. Sync waves and hooks only ask for an order. */
+export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
+  const ends = edges
+    .filter(
+      (edge) =>
+        asksForVersion(edge) &&
+        (edge.origin.includes("association:") || edge.origin.includes(CONTROL_KEYS.after)),
+    )
+    .flatMap(({ gate, dependent, target }) =>
+      gate.kind === "lockstep" ? [dependent, target] : [target],
+    );
+  return new Set(ends.map(objectKey));
 }

@@ -45,11 +45,6 @@ export function podShapeOf(body: JsonObject): JsonObject | undefined {
   return objectAt(body, "spec", "template");
 }
 
-/** A resource of Elastic's operator. */
-export function isElasticKind(body: JsonObject): boolean {
-  return idOf(body).group.endsWith(".k8s.elastic.co");
-}
-
 /** The groups that the API server serves itself. Others ending in `.k8s.io` may be custom resources. */
 const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
   "",

@@ -23,6 +23,8 @@ export interface RolloutReading {
   readonly pods: readonly JsonObject[];
   /** Deployments: the ReplicaSets that its selector finds. Else empty. */
   readonly replicaSets: readonly JsonObject[];
+  /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
+  readonly related?: readonly JsonObject[] | undefined;
   readonly facts: KindFacts;
   /** What the user's config says of the kind's health. */
   readonly rule?: HealthRule | undefined;

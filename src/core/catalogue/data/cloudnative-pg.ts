@@ -12,6 +12,7 @@ export const CLOUDNATIVE_PG: Integration = {
   health: [
     {
       kind: "Cluster.postgresql.cnpg.io",
+      version: { declared: "spec.imageName", container: "postgres" },
       ready: "condition(Ready)",
       progressing: `status.phase != "Cluster in healthy state" || status.readyInstances < spec.instances || condition("cnpg.io/hibernation")`,
       failed: `status.phase in ["Cluster is unrecoverable and needs manual intervention", "Cluster has incomplete or invalid image catalog", "Invalid cluster definition"]`,

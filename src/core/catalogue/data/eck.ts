@@ -24,6 +24,8 @@ const APPLICATIONS = [
   LOGSTASH,
 ];
 
+const VERSION = { declared: "spec.version", running: "status.version" };
+
 const ES_REF = {
   field: "spec.elasticsearchRef",
   target: ELASTICSEARCH,
@@ -52,9 +54,18 @@ export const ECK: Integration = {
     "https://github.com/elastic/cloud-on-k8s/tree/HEAD/config/crds/v1",
   ],
   health: [
+    ...APPLICATIONS.map((kind) => ({
+      kind,
+      version: {
+        ...VERSION,
+        podLabel: `${kind.slice(kind.indexOf(".") + 1)}/name`,
+        replicas: "spec.count",
+      },
+    })),
     // Yellow is the normal health of a single node. For the other kinds it means that only some pods are ready.
     {
       kind: ELASTICSEARCH,
+      version: { ...VERSION, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },
       ready: `status.health in ["green", "yellow"]`,
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,

@@ -15,6 +15,7 @@ export const MARIADB: Integration = {
   health: [
     {
       kind: "MariaDB.k8s.mariadb.com",
+      version: { declared: "spec.image", container: "mariadb" },
       ready: "condition(Ready)",
       progressing: "!condition(Updated) || !condition(StorageResized)",
     },

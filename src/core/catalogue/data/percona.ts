@@ -9,8 +9,10 @@ export const PERCONA: Integration = {
     "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/deploy",
   ],
   health: [
+    { kind: "PerconaServerMongoDB.psmdb.percona.com", version: { declared: "spec.image" } },
     {
       kind: "PerconaXtraDBCluster.pxc.percona.com",
+      version: { declared: "spec.pxc.image" },
       ready: `status.state == "ready"`,
       failed: `status.state == "error"`,
     },

@@ -28,6 +28,7 @@ export const RABBITMQ: Integration = {
   health: [
     {
       kind: "RabbitmqCluster.rabbitmq.com",
+      version: { declared: "spec.image", container: "rabbitmq" },
       ready: "condition(AllReplicasReady) && condition(ReconcileSuccess)",
       progressing: "!condition(ClusterAvailable)",
       failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "Error"]`,

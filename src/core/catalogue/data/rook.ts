@@ -11,6 +11,7 @@ export const ROOK: Integration = {
   health: [
     {
       kind: "CephCluster.ceph.rook.io",
+      version: { declared: "spec.cephVersion.image" },
       ready: `status.phase in ["Ready", "Connected"] && status.ceph.health in ["HEALTH_OK", "HEALTH_WARN"]`,
       progressing: "condition(Progressing)",
       failed: `status.phase == "Failure" || status.state == "Error"`,

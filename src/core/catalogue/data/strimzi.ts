@@ -8,6 +8,10 @@ export const STRIMZI: Integration = {
     "https://github.com/strimzi/strimzi-kafka-operator/tree/HEAD/install/cluster-operator",
   ],
   health: [
+    {
+      kind: "Kafka.kafka.strimzi.io",
+      version: { declared: "spec.kafka.version", running: "status.kafkaVersion" },
+    },
     // A pool has no Ready condition; its Kafka reports for it.
     { kind: "KafkaNodePool.kafka.strimzi.io", ready: "exists(status.nodeIds)" },
     {

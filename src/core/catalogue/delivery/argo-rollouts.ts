@@ -17,6 +17,7 @@ export const ARGO_ROLLOUTS: Integration = {
   health: [
     {
       kind: "Rollout.argoproj.io",
+      version: { declared: "spec.template.spec.containers[0].image" },
       ready: `status.phase == "Healthy"`,
       progressing: `status.phase in ["Progressing", "Paused"] || status.workloadObservedGeneration != metadata.annotations["rollout.argoproj.io/workload-generation"]`,
       failed: `status.phase == "Degraded"`,

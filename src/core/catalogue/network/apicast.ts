@@ -11,6 +11,7 @@ export const APICAST: Integration = {
     // The operator spells the reason this way.
     {
       kind: "APIcast.apps.3scale.net",
+      version: { declared: "spec.image" },
       ready: "condition(Ready)",
       failed: `status.conditions[type=Ready].reason == "ReconcilliationError"`,
     },

@@ -10,6 +10,7 @@ export const OPENTELEMETRY: Integration = {
     // Ready says that the workload was written, not that its pods run.
     {
       kind: "OpenTelemetryCollector.opentelemetry.io",
+      version: { declared: "spec.image", container: "otc-container" },
       ready: `spec.mode == "sidecar" || spec.replicas == 0 || complete(status.scale.statusReplicas)`,
       progressing: "!condition(Ready)",
       failed: `status.conditions[type=Ready].reason == "ReconcileError"`,

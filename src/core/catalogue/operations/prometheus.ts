@@ -1,6 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 
 const SERVER = {
+  version: { declared: "spec.version" },
   ready: "condition(Available)",
   progressing: "status.updatedReplicas < status.replicas || status.paused",
   failed: "!condition(Reconciled)",

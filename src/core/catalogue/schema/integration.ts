@@ -20,7 +20,13 @@ export interface HealthEntry {
   readonly progressing?: string;
   readonly failed?: string;
   readonly observedGeneration?: "required" | "optional" | "ignored";
-  readonly version?: { readonly declared: string; readonly running: string };
+  readonly version?: {
+    readonly declared: string;
+    readonly running?: string;
+    readonly container?: string;
+    readonly podLabel?: string;
+    readonly replicas?: string;
+  };
 }
 
 /** An entry of `stacks[].associations`. */

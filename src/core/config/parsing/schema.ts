@@ -122,7 +122,13 @@ const health = section({
   progressing: text(checkExpression).optional(),
   failed: text(checkExpression).optional(),
   observedGeneration: z.enum(["required", "optional", "ignored"]).optional(),
-  version: section({ declared: text(checkFieldPath), running: text(checkFieldPath) }).optional(),
+  version: section({
+    declared: text(checkFieldPath),
+    running: text(checkFieldPath).optional(),
+    container: plain.optional(),
+    podLabel: text(CHECK_TEXT.skipLabel).optional(),
+    replicas: text(checkFieldPath).optional(),
+  }).optional(),
 });
 
 const ownership = section({

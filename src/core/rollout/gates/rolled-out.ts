@@ -1,3 +1,4 @@
+import { versionRuleOf } from "../../graph/declared-version.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
@@ -84,7 +85,9 @@ function assessDistance(others: readonly string[], wanted: Version): Verdict {
 /** Many kinds have a `spec.version` and no field for the running one. If the CRD cannot be read, we expect one. */
 function reportsVersion({ object, facts }: RolloutReading, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
-  return !isBuiltInKind(object) && (facts.statusSchema?.fields.includes("version") ?? true);
+  const field = versionRuleOf(object, paths).running?.steps[1];
+  if (isBuiltInKind(object) || field?.kind !== "key") return false;
+  return facts.statusSchema?.fields.includes(field.key) ?? true;
 }
 
 function assessSilence({ unknown }: VersionReading): Verdict {

@@ -1,4 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
+import { annotationOf } from "../../object/live-object.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionStatus, conditionText } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
@@ -19,9 +20,11 @@ const CHANGING: readonly string[] = [
  *
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
-export function assessClaim({ object }: RolloutReading): Verdict {
+export function assessClaim(reading: RolloutReading): Verdict {
+  const { object } = reading;
   const phase = textAt(object, "status", "phase");
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
+  if (phase === "Pending" && waitsForFirstPod(reading)) return OK;
   if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
   return firstShut([
     assessResize(object),
@@ -56,4 +59,18 @@ export function assessVolume({ object }: RolloutReading): Verdict {
   }
   const message = textAt(object, "status", "message") ?? "no reason given";
   return failed(`phase Failed: ${message}`);
+}
+
+/**
+ * Such a claim is only bound once a pod uses it, so waiting for it would hold that very pod. The scheduler's annotation
+ * shows that a pod has come and provisioning has begun.
+ *
+ * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
+ */
+function waitsForFirstPod({ object, related = [] }: RolloutReading): boolean {
+  return (
+    textAt(related[0], "volumeBindingMode") === "WaitForFirstConsumer" &&
+    textAt(object, "spec", "volumeName") === undefined &&
+    annotationOf(object, "volume.kubernetes.io/selected-node") === undefined
+  );
 }

@@ -1,3 +1,4 @@
+import { type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
 import {
   type Json,
   type JsonObject,
@@ -6,7 +7,7 @@ import {
   textAt,
   valueAt,
 } from "../../object/json.ts";
-import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { isSelected } from "../../object/label-index.ts";
 import { idOf, labelOf, uidOf } from "../../object/live-object.ts";
 import type { RolloutReading } from "../reading.ts";
@@ -14,10 +15,10 @@ import type { RolloutReading } from "../reading.ts";
 /**
  * The pods of a workload that may still run: selected by it and owned by its uid, a Deployment's through its
  * ReplicaSets. Pods in phase Succeeded or Failed do not count, terminating ones do: they go on serving until they are gone.
- * Sorted by name. Pods of Elastic kinds are found by the operator's name label, because two owners stand between.
+ * Sorted by name. A custom resource's pods are found by its `podLabel`, or else by owner references.
  */
-export function ownPods(reading: RolloutReading): readonly JsonObject[] {
-  return ownedPods(reading)
+export function ownPods(reading: RolloutReading, paths?: VersionPaths): readonly JsonObject[] {
+  return ownedPods(reading, paths)
     .filter((pod) => !isFinished(pod))
     .toSorted((a, b) => (idOf(a).name < idOf(b).name ? -1 : 1));
 }
@@ -32,7 +33,7 @@ export function controllerUidOf(body: JsonObject): string {
   return textAt(controllerOf(body), "uid") ?? "";
 }
 
-function ownedPods(reading: RolloutReading): readonly JsonObject[] {
+function ownedPods(reading: RolloutReading, paths?: VersionPaths): readonly JsonObject[] {
   switch (workloadFamilyOf(reading.object)) {
     case "Pod":
       return [reading.object];
@@ -46,7 +47,7 @@ function ownedPods(reading: RolloutReading): readonly JsonObject[] {
     case "Job":
       return selectedPods(reading).filter((pod) => controllerUidOf(pod) === uidOf(reading.object));
     case undefined:
-      return reading.pods.filter((pod) => isPodOfCustomKind(pod, reading.object));
+      return podsOfCustomKind(reading, paths);
   }
 }
 
@@ -57,10 +58,14 @@ function selectedPods(reading: RolloutReading): readonly JsonObject[] {
   return reading.pods.filter((pod) => isSelected(objectAt(pod, "metadata", "labels"), selector));
 }
 
-function isPodOfCustomKind(pod: JsonObject, body: JsonObject): boolean {
-  if (!isElasticKind(body)) return controllerUidOf(pod) === uidOf(body);
-  const { group, name } = idOf(body);
-  return [`${group}/name`, `${group}/cluster-name`].some((key) => labelOf(pod, key) === name);
+function podsOfCustomKind(
+  { object, pods, related }: RolloutReading,
+  paths?: VersionPaths,
+): readonly JsonObject[] {
+  const { podLabel } = versionRuleOf(object, paths);
+  if (podLabel !== undefined)
+    return pods.filter((pod) => labelOf(pod, podLabel) === idOf(object).name);
+  return related ?? pods.filter((pod) => controllerUidOf(pod) === uidOf(object));
 }
 
 /**

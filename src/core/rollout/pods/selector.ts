@@ -1,9 +1,10 @@
+import { type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { isElasticKind, workloadFamilyOf } from "../../object/kind-family.ts";
+import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 
 /** Which pods may be those of an object; `undefined`: it has none to look for. */
-interface PodSelection {
+export interface PodSelection {
   /** As a LabelSelector. */
   readonly selector: JsonObject;
   /** Pods of a Deployment belong to it through ReplicaSets, which the same selector finds. */
@@ -11,7 +12,7 @@ interface PodSelection {
 }
 
 /** The labels by which the pods of an object are found; the rules then check owner and selector. */
-export function podSelectionOf(object: JsonObject): PodSelection | undefined {
+export function podSelectionOf(object: JsonObject, paths: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return undefined;
   if (family === "CronJob") return { selector: OF_A_JOB, hasReplicaSets: false };
@@ -19,10 +20,9 @@ export function podSelectionOf(object: JsonObject): PodSelection | undefined {
     const selector = objectAt(object, "spec", "selector") ?? NOTHING;
     return { selector, hasReplicaSets: family === "Deployment" };
   }
-  if (!isElasticKind(object)) return undefined;
-  const { group, kind, name } = idOf(object);
-  const label = kind === "Elasticsearch" ? "cluster-name" : "name";
-  return { selector: { matchLabels: { [`${group}/${label}`]: name } }, hasReplicaSets: false };
+  const { podLabel } = versionRuleOf(object, paths);
+  if (podLabel === undefined) return undefined;
+  return { selector: { matchLabels: { [podLabel]: idOf(object).name } }, hasReplicaSets: false };
 }
 
 /** A CronJob has no selector; its pods are those of its Jobs. */

@@ -2,6 +2,7 @@ import {
   declaredVersion,
   findVersionPlace,
   isScaledToNothing,
+  isVersionInPods,
   reportedVersion,
   type VersionPaths,
   type VersionPlace,
@@ -14,6 +15,7 @@ import { idOf } from "../../object/live-object.ts";
 import { isObserved } from "../observed-generation.ts";
 import { ownPods } from "../pods/owned.ts";
 import type { RolloutReading } from "../reading.ts";
+import { readPodVersions } from "./resource-pods.ts";
 import { compareVersions, lowestOf, parseVersion } from "./version.ts";
 
 export interface VersionOptions {
@@ -90,13 +92,12 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
   const { object } = reading;
   const declared = declaredVersion(object, options.paths);
   const reported = reportedVersion(object, options.paths);
-  const podTexts = ownPods(reading).flatMap((pod) => {
-    const place = findVersionPlace(pod);
-    return place === undefined ? [] : textsOf([pod], place);
-  });
+  const pods = readPodVersions(reading, options.paths);
+  const podTexts = pods.flatMap(({ text }) => textIfAny(text));
+  const isInPods = isVersionInPods(object, options.paths);
   const statusBehindPods = isBehind(reported, podTexts);
-  const seesPods = options.trust === "pods" && podTexts.length > 0;
-  const nothingRuns = podTexts.length === 0 && isSettledAtNothing(reading);
+  const seesPods = (isInPods || options.trust === "pods") && podTexts.length > 0;
+  const nothingRuns = podTexts.length === 0 && isSettledAtNothing(reading, options.paths);
   const seen = seesPods ? podTexts : textIfAny(reported);
   const running = nothingRuns ? [] : seen;
   const isSilentStatus = declared !== undefined && !nothingRuns && running.length === 0;
@@ -104,7 +105,9 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
     declared,
     running: sortedOnce(running),
     all: sortedOnce([...running, ...textIfAny(declared)]),
-    unknown: isSilentStatus ? ["status"] : [],
+    unknown: isSilentStatus
+      ? ["status"]
+      : pods.filter(({ text }) => isInPods && text === undefined).map(({ pod }) => pod),
     seesPods,
     isOutdated: !seesPods && running.length > 0 && !isObserved(reading),
     statusBehindPods,
@@ -113,13 +116,15 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
 }
 
 /** The spec asks for nothing, the controller has seen that, and its status counts nothing that still runs. */
-function isSettledAtNothing(reading: RolloutReading): boolean {
+function isSettledAtNothing(reading: RolloutReading, paths: VersionPaths): boolean {
   const { object } = reading;
   const counts = ["availableNodes", "count", "replicas"].map((key) =>
     numberAt(object, "status", key),
   );
   return (
-    isScaledToNothing(object) && isObserved(reading) && counts.every((count) => (count ?? 0) === 0)
+    isScaledToNothing(object, paths) &&
+    isObserved(reading) &&
+    counts.every((count) => (count ?? 0) === 0)
   );
 }
 

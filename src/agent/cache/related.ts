@@ -1,0 +1,70 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import type { ObjectKey } from "../../core/object/object-id.ts";
+import type { Related } from "../../core/rollout/pods/related.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import { Index } from "../runtime/collections.ts";
+import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
+import { Watches } from "./watches.ts";
+
+/** The watches for `RolloutReading.related`, which depend on the live state of each object. */
+export class RelatedObjects {
+  readonly #watches: Watches;
+  readonly #selections = new Map<ObjectKey, readonly Selection[]>();
+  /** By kind and namespace of a selection. */
+  readonly #readers = new Index<ObjectKey>();
+
+  constructor(watches: Watches) {
+    this.#watches = watches;
+  }
+
+  get selections(): readonly Selection[] {
+    return [...this.#selections.values()].flat();
+  }
+
+  get needsNewWatch(): boolean {
+    return this.selections.some((each) => this.#watches.stateOf(each) === undefined);
+  }
+
+  /** The objects that a change of this one may affect. */
+  readersOf(key: ObjectKey): Iterable<ObjectKey> {
+    if (this.#selections.size === 0) return [];
+    const { kind, namespace } = scopeOfKey(key);
+    return this.#readers.get(`${kind} ${namespace}`);
+  }
+
+  /** `undefined` unless every watch is synced: some of the pods say nothing about the lowest version. */
+  track(key: ObjectKey, related: Related | undefined): readonly JsonObject[] | undefined {
+    for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeText(each), key);
+    this.#selections.delete(key);
+    if (related === undefined) return undefined;
+    const selections = selectionsOf(related);
+    this.#selections.set(key, selections);
+    for (const each of selections) this.#readers.add(scopeText(each), key);
+    const states = selections.map((each) => this.#watches.stateOf(each));
+    if (states.some((state) => state?.kind !== "synced")) return undefined;
+    return related.pick(states.flatMap((state) => [...(state?.objects.values() ?? [])]));
+  }
+}
+
+/** Reads the related objects from the API server; `undefined` without the permission. @throws {ClusterError} */
+export async function listRelated(
+  related: Related,
+  cluster: ClusterPort,
+): Promise<readonly JsonObject[] | undefined> {
+  try {
+    const lists = await Promise.all(selectionsOf(related).map(async (each) => cluster.list(each)));
+    return related.pick(lists.flat());
+  } catch (error) {
+    if (error instanceof ClusterError && error.code === "forbidden") return undefined;
+    throw error;
+  }
+}
+
+function selectionsOf({ sources }: Related): readonly Selection[] {
+  return sources.map((source) => ({ ...source, labelSelector: "" }));
+}
+
+function scopeText(selection: Selection): string {
+  return `${kindKeyOf(selection)} ${selection.namespace}`;
+}
