@@ -15,6 +15,7 @@ import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
 import type { ObjectProblem } from "./model/graph-object.ts";
 import type { ObjectSet } from "./model/object-set.ts";
 import { findStructureEdges } from "./structure/edges.ts";
+import { findPodSetupEdges } from "./structure/pod-setup.ts";
 
 /** The edges of all sources, one for each dependent and target. */
 export function findEdges(
@@ -29,7 +30,11 @@ export function findEdges(
     object,
     ...findAssociationEdges(object, catalogue, set),
   }));
-  const builtIn = [...associations.flatMap(({ edges }) => edges), ...findStructureEdges(set)];
+  const builtIn = [
+    ...associations.flatMap(({ edges }) => edges),
+    ...findStructureEdges(set),
+    ...findPodSetupEdges(set),
+  ];
   const users = findUserEdges(set);
   return {
     ...(users.waves.size === 0

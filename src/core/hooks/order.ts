@@ -2,6 +2,7 @@ import { groupBy } from "../base/group-by.ts";
 import { compareText } from "../base/text.ts";
 import { type Edge, type HookOrder, makeEdge, type Slot } from "../graph/model/edge.ts";
 import { isFoundByLabels } from "../graph/structure/edges.ts";
+import { isPodSetup } from "../graph/structure/pod-setup.ts";
 import { waveOf } from "../manifest/hook-annotations.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
@@ -14,7 +15,9 @@ export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[
   const hooks = new Set(slots.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
   // A disruption budget that happens to select the pods of a hook must not move the hook up.
   const kept = found.filter(
-    (edge) => !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))),
+    (edge) =>
+      !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))) &&
+      !(isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hooks.has(objectKey(id)))),
   );
   const edges = [...kept, ...findBindingEdges(kept, hooks)];
   const needs = groupBy(

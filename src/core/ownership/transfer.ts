@@ -1,5 +1,6 @@
 import type { ReplaceOperation } from "fast-json-patch";
 import { isJsonObject, type Json, type JsonObject, listAt } from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { rebasePaths, type VersionReadings } from "./api-versions.ts";
 import {
@@ -80,7 +81,7 @@ function divideMoves(
 ): readonly [readonly Move[], readonly Move[]] {
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
   const { readings = new Map() } = input;
-  const to = { apiVersion: own?.apiVersion ?? input.apiVersion, readings };
+  const to = { apiVersion: versionOfOwn(own, input), readings };
   const present = new Set(entries.map(identityOf));
   const judged = input.moves.map((move) => {
     const { entry } = move;
@@ -96,6 +97,19 @@ function divideMoves(
   ];
 }
 
+/**
+ * To apply a custom resource, the server converts it to the version of our entry, and fails if that version lacks a
+ * field of the new one. So the entry moves to the applied version first, provided that all its paths exist there.
+ */
+function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: TransferInput): string {
+  if (own === undefined || own.apiVersion === apiVersion) return apiVersion;
+  const canMove =
+    !isBuiltInKind(live) &&
+    live["apiVersion"] === apiVersion &&
+    leavesOf(own.fields).every((path) => resolvePath(live, path).kind !== "missing");
+  return canMove ? apiVersion : own.apiVersion;
+}
+
 /** Our entry after the transfer; `undefined` when nothing of it changes. */
 function changeOwn(
   own: ManagerEntry | undefined,
@@ -104,10 +118,14 @@ function changeOwn(
 ): JsonObject | undefined {
   const fields = own?.fields ?? EMPTY_SET;
   const { releases = EMPTY_SET } = input;
-  if (isEmptySet(gained) && isEmptySet(intersectSets(fields, releases))) return undefined;
+  const apiVersion = versionOfOwn(own, input);
+  const keepsVersion = own === undefined || own.apiVersion === apiVersion;
+  if (keepsVersion && isEmptySet(gained) && isEmptySet(intersectSets(fields, releases)))
+    return undefined;
   const fresh = { manager: input.manager, operation: "Apply", apiVersion: input.apiVersion };
   return {
     ...(own?.raw ?? fresh),
+    apiVersion,
     fieldsType: "FieldsV1",
     fieldsV1: formatFieldSet(differenceSets(unionSets(fields, gained), releases)),
   };

@@ -8,6 +8,7 @@ import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import { isFoundByLabels } from "../../graph/structure/edges.ts";
+import { isPodSetup } from "../../graph/structure/pod-setup.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import type { ObjectKey } from "../../object/object-id.ts";
@@ -214,6 +215,7 @@ export function isOrderOnly(edge: Edge): boolean {
   return (
     origin === `annotation:${WAVE_KEY}` ||
     origin.startsWith(`annotation:${GROUP_PREFIX}`) ||
-    isFoundByLabels(edge)
+    isFoundByLabels(edge) ||
+    isPodSetup(edge)
   );
 }
