@@ -1,0 +1,113 @@
+import { expect, test } from "vitest";
+import { buildGraph } from "../../../../../src/core/graph/graph.ts";
+import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import { objectKey } from "../../../../../src/core/object/object-id.ts";
+import { readConfig, stackWith } from "../../../../support/cli/config-text.ts";
+import { graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
+
+function edgesOf(...manifests: readonly Manifest[]): readonly string[] {
+  return graphOf(manifests).edges.map(({ target, gate }) => `${objectKey(target)}@${gate.kind}`);
+}
+
+test.each(
+  parseTable(`
+  APIcast.apps.3scale.net | {customPolicies: [{name: p, secretRef: {name: t}}]} | Secret/shop/t | exists
+  APIcast.apps.3scale.net | {openTelemetry: {tracingConfigSecretRef: {name: t}}} | Secret/shop/t | exists
+  Kibana | {secureSettings: [{secretName: t}]} | Secret/shop/t | exists
+  Certificate.cert-manager.io | {secretName: t, issuerRef: {name: t}} | Issuer.cert-manager.io/shop/t | ready
+  Certificate.cert-manager.io | {issuerRef: {name: t, kind: ClusterIssuer}} | ClusterIssuer.cert-manager.io/t | ready
+  Certificate.cert-manager.io | {issuerRef: {name: t, kind: Ca, group: example.org}} | Ca.example.org/shop/t | ready
+  Issuer.cert-manager.io | {acme: {solvers: [{dns01: {cloudflare: {apiTokenSecretRef: {name: t}}}}]}} | Secret/shop/t | exists
+  ExternalSecret.external-secrets.io | {secretStoreRef: {name: t, kind: ClusterSecretStore}} | ClusterSecretStore.external-secrets.io/t | ready
+  SecretStore.external-secrets.io | {provider: {vault: {auth: {tokenSecretRef: {name: t}}}}} | Secret/shop/t | exists
+  Prometheus.monitoring.coreos.com | {secrets: [t]} | Secret/shop/t | exists
+  ServiceMonitor.monitoring.coreos.com | {endpoints: [{tlsConfig: {ca: {configMap: {name: t}}}}]} | ConfigMap/shop/t | exists
+  Gateway.gateway.networking.k8s.io | {listeners: [{tls: {certificateRefs: [{name: t, namespace: tls}]}}]} | Secret/tls/t | exists
+  HTTPRoute.gateway.networking.k8s.io | {rules: [{backendRefs: [{name: t, group: "", kind: Service}]}]} | Service/shop/t | exists
+  Gateway.networking.istio.io | {servers: [{tls: {credentialName: t}}]} | Secret/shop/t | exists
+  HelmRelease.helm.toolkit.fluxcd.io | {valuesFrom: [{kind: ConfigMap, name: t}], values: {secretRef: t}} | ConfigMap/shop/t | exists
+  ScaledObject.keda.sh | {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: t}} | StatefulSet.apps/shop/t | exists
+  KafkaConnect.kafka.strimzi.io | {tls: {trustedCertificates: [{secretName: t}]}} | Secret/shop/t | exists
+  Cluster.postgresql.cnpg.io | {bootstrap: {initdb: {secret: {name: t}}}} | Secret/shop/t | exists
+  Database.postgresql.cnpg.io | {cluster: {name: t}} | Cluster.postgresql.cnpg.io/shop/t | ready
+  postgresql.acid.zalan.do | {tls: {secretName: t}} | Secret/shop/t | exists
+  PerconaServerMongoDB.psmdb.percona.com | {secrets: {users: t}} | Secret/shop/t | exists
+  MariaDB.k8s.mariadb.com | {rootPasswordSecretKeyRef: {name: t, key: k}} | Secret/shop/t | exists
+  Queue.rabbitmq.com | {rabbitmqClusterReference: {name: t}} | RabbitmqCluster.rabbitmq.com/shop/t | ready
+  CephObjectStoreUser.ceph.rook.io | {store: t} | CephObjectStore.ceph.rook.io/shop/t | ready
+  OpenTelemetryCollector.opentelemetry.io | {envFrom: [{secretRef: {name: t}}]} | Secret/shop/t | exists
+  PackageInstall.packaging.carvel.dev | {values: [{secretRef: {name: t}}]} | Secret/shop/t | exists
+`),
+)(
+  "%s with %s comes after %s, if that is in the stack",
+  (kind, spec = "", target = "", gate = "") => {
+    const dependent = manifest(`${kind}/shop/d`, { spec });
+    const others = [...new Set([target, "Secret/shop/t", "ConfigMap/shop/t"])].map((id) =>
+      manifest(id),
+    );
+    expect(edgesOf(dependent, ...others)).toEqual([`${target}@${gate}`]);
+    expect(edgesOf(dependent)).toEqual([]);
+  },
+);
+
+const KAFKA = "Kafka.kafka.strimzi.io/shop/main";
+const topic = manifest("KafkaTopic.kafka.strimzi.io/shop/orders", {
+  labels: { "strimzi.io/cluster": "main" },
+});
+
+test("a topic follows the cluster in its label", () => {
+  expect(edgesOf(topic, manifest(KAFKA))).toEqual([`${KAFKA}@ready`]);
+});
+
+test("a built-in reference yields to the user's order instead of forming a cycle", () => {
+  const between = manifest("ConfigMap/shop/between", { after: objectKey(topic.id) });
+  expect(graphOf([topic, between, manifest(KAFKA, { after: "ConfigMap/between" })]).cycles).toEqual(
+    [],
+  );
+});
+
+test("a malformed reference is left for the API server to reject", () => {
+  const spec = "{issuerRef: [1], keystores: {jks: {passwordSecretRef: {name: 5}}}}";
+  expect(graphOf([manifest("Certificate.cert-manager.io/shop/d", { spec })]).refused.size).toBe(0);
+});
+
+function configuredTargets(
+  config: string,
+  manifests: readonly Manifest[],
+): readonly string[] | "invalid" {
+  const parsed = readConfig(stackWith(config));
+  if (!parsed.ok) return "invalid";
+  const associations = parsed.value.config.stacks.flatMap((stack) => stack.associations);
+  return buildGraph({ manifests, associations }).edges.map(({ target }) => objectKey(target));
+}
+
+test.each([
+  ["secrets: [spec.extra]", ["Secret/shop/a", "Secret/shop/b"]],
+  ["secrets: [spec.adminPortalCredentialsRef], enabled: false", []],
+  ['secrets: ["spec.**.a.**.b"]', "invalid"],
+])("configured references with %s", (entry, expected) => {
+  const gateway = manifest("APIcast.apps.3scale.net/shop/d", {
+    spec: "{adminPortalCredentialsRef: {name: a}, extra: b}",
+  });
+  const config = `secrets: { references: [{ kinds: [APIcast.apps.3scale.net], ${entry} }] }`;
+  expect(
+    configuredTargets(config, [gateway, manifest("Secret/shop/a"), manifest("Secret/shop/b")]),
+  ).toEqual(expected);
+});
+
+test.each(["{app: a}", "{matchLabels: {app: a}}"])(
+  "the selector %s chooses within the namespace",
+  (selector) => {
+    const config =
+      "associations: [{ kind: Board.example.org, field: spec.on, target: Service, selector: labels }]";
+    const labels = { app: "a" };
+    const manifests = [
+      manifest("Board.example.org/shop/d", { spec: `{"on": ${selector}}` }),
+      manifest("Service/shop/a", { labels }),
+      manifest("Service/far/a", { labels }),
+      manifest("Service/shop/b"),
+    ];
+    expect(configuredTargets(config, manifests)).toEqual(["Service/shop/a"]);
+  },
+);

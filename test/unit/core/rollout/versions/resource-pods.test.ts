@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import {
+  readVersions,
+  type VersionReading,
+} from "../../../../../src/core/rollout/versions/running.ts";
+import { liveObject, readingOf } from "../../../../support/rollout/rollout-builders.ts";
+
+/** Pods are written as `container=image`. */
+function versionsOf(kind: string, members: string, pods: readonly string[]): VersionReading {
+  const related = pods.map((text, at) => {
+    const [name, image] = text.split("=");
+    return liveObject(
+      `Pod/shop/p${at}`,
+      JSON.stringify({ spec: { containers: [{ name, image }] } }),
+    );
+  });
+  return readVersions(readingOf(liveObject(`${kind}/shop/main`, members), { related }), {
+    paths: new Map(),
+    trust: "status",
+  });
+}
+
+test.each([
+  [
+    "Cluster.postgresql.cnpg.io",
+    "{spec: {imageName: 'r:5000/pg:2.0@sha256:aa'}}",
+    ["postgres=pg:1.0", "other=x:9.0"],
+    ["1.0"],
+  ],
+  [
+    "CephCluster.ceph.rook.io",
+    "{spec: {cephVersion: {image: 'ceph:2.0'}}}",
+    ["mon=mirror/ceph:2.0", "mon=old:1.0", "csi=csi:9.0"],
+    ["1.0", "2.0"],
+  ],
+  [
+    "OpenTelemetryCollector.opentelemetry.io",
+    "{spec: {image: 'otel:2.0'}, status: {version: '9.0'}}",
+    ["otc-container=otel:1.0"],
+    ["1.0"],
+  ],
+  [
+    "Kafka.kafka.strimzi.io",
+    "{spec: {kafka: {version: '2.0'}}, status: {kafkaVersion: '1.0'}}",
+    [],
+    ["1.0"],
+  ],
+  [
+    "Kafka.kafka.strimzi.io",
+    "{spec: {kafka: {version: '2.0'}}}",
+    ["topic-operator=operator:9.0"],
+    [],
+  ],
+  ["Store.example.org", "{spec: {version: '2.0'}, status: {version: '1.0'}}", ["a=a:2.0"], ["1.0"]],
+])("%s %s with the pods %j runs %j", (kind, members, pods, running) => {
+  expect(versionsOf(kind, members, pods)).toMatchObject({ declared: "2.0", running });
+});
+
+test("a pod without a version makes the lowest one unknown", () => {
+  expect(
+    versionsOf("Store.example.org", "{spec: {version: '2.0'}}", ["a=a:2.0", "a=a"]).unknown,
+  ).toEqual(["p1"]);
+});
