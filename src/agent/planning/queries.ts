@@ -2,6 +2,7 @@ import { groupBy } from "../../core/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { manifestAtKey } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
+import { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { Siblings } from "../siblings/siblings.ts";
@@ -29,6 +30,7 @@ export interface QueryParts {
   readonly state: Pick<StateStore, "memberSets">;
   readonly siblings: Pick<Siblings, "refresh">;
   readonly requests: SlowRequests;
+  readonly cache: Pick<ClusterCache, "relatedOf">;
 }
 
 /** Answers the planner's queries from the cluster, Git and the other stacks. */
@@ -99,7 +101,7 @@ export class Queries {
       waitMs: this.#extensions.get(key)?.waitMs,
       send: async () =>
         queryCluster(query, ports, {
-          paths: this.#parts.setup.rules.versionPaths,
+          paths: this.#setup.rules.versionPaths,
           cache: this.#parts.cache,
         }),
       onLate: (answer, durationMs) => {

@@ -24,7 +24,7 @@ const APPLICATIONS = [
   LOGSTASH,
 ];
 
-const VERSION = { declared: "spec.version", running: "status.version" };
+const VERSION = { declared: "spec.version", running: "status.version", replicas: "spec.count" };
 
 const ES_REF = {
   field: "spec.elasticsearchRef",
@@ -59,7 +59,6 @@ export const ECK: Integration = {
       version: {
         ...VERSION,
         podLabel: `${kind.slice(kind.indexOf(".") + 1)}/name`,
-        replicas: "spec.count",
       },
     })),
     // Yellow is the normal health of a single node. For the other kinds it means that only some pods are ready.

@@ -12,7 +12,7 @@ export interface PodSelection {
 }
 
 /** The labels by which the pods of an object are found; the rules then check owner and selector. */
-export function podSelectionOf(object: JsonObject, paths: VersionPaths): PodSelection | undefined {
+export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return undefined;
   if (family === "CronJob") return { selector: OF_A_JOB, hasReplicaSets: false };

@@ -55,8 +55,8 @@ describe("health", () => {
     ],
     [
       "half of a version",
-      `health:\n  - kind: A.b.c\n    version: { declared: spec.tag }`,
-      ["7:9 stacks[0].health[0].version.running is missing -> a path such as spec.image.tag"],
+      `health:\n  - kind: A.b.c\n    version: { running: status.tag }`,
+      ["7:9 stacks[0].health[0].version.declared is missing -> a path such as spec.image.tag"],
     ],
     [
       "a kind twice",
