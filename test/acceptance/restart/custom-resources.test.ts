@@ -59,7 +59,7 @@ describeReal("Secrets named by custom resources", () => {
     expect((await stack.sync()).orphans).toMatchObject([
       { action: "hold", reason: expect.stringContaining("APIcast") },
     ]);
-    await syncOnly(stack, apicast("edge", {}));
+    await syncOnly(stack, apicast("edge", { replicas: 1 }));
     expect(await findLive(stack, portal(""))).toBeUndefined();
     expect(await findLive(stack, gateway)).not.toHaveProperty(["metadata", "labels", label]);
   });
