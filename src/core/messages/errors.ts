@@ -51,13 +51,13 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
 /** A refusal in one sentence: what, its code, and what to do. */
 export function describeRefusal({ id, code, message }: RefusalStatus): string {
   const what = message.replace(/[.\s]+$/, "");
-  const whole = id === "" || names(what, id) ? what : `${id}: ${what}`;
+  const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   const advice = isKnown(code) ? ADVICE[code] : "";
   return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
 }
 
 /** The text names the object already, and not only one whose id begins like it. */
-function names(text: string, id: string): boolean {
+function mentions(text: string, id: string): boolean {
   const parts = text.split(id).slice(1);
   return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
 }

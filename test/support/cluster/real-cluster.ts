@@ -65,8 +65,9 @@ export async function takeUser(
 ): Promise<TestUser> {
   const { folder, spareUsers, url, ca } = realCluster();
   const user = spareUsers.find((each) => each.isAdmin === isAdmin && !taken.has(each.name));
-  if (user === undefined)
+  if (user === undefined) {
     throw new Error("no spare user is left: raise the number in control-plane-plan.ts");
+  }
   const { name, token } = user;
   taken.add(name);
   const kubeconfig = await writeKubeconfig(join(folder, `${name}.kubeconfig`), { url, ca, token });

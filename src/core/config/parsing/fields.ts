@@ -49,8 +49,8 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
 const MARK = "lockstep:";
 
 /** A message that is no sentence, but what `describeIssue` makes one of: the schema library hands messages through and nothing else. */
-function writeIssueNote(text: string): string {
-  return `${MARK}${text}`;
+function writeIssueNote(note: string): string {
+  return `${MARK}${note}`;
 }
 
 /** `undefined` for a message of the schema library's own, which is nothing for a person. */

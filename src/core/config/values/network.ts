@@ -57,8 +57,9 @@ export function checkReceiverUrl(text: string): Checked<string> {
   const form = /^(https?):\/\/([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?][!-~]{0,2048})?$/i;
   const [, scheme, host = "", port = "0"] = form.exec(text) ?? [];
   const expected = "an https:// URL without a user name (http:// only for localhost)";
-  if (scheme === undefined || Number(port) > 65_535)
+  if (scheme === undefined || Number(port) > 65_535) {
     return { ok: false, what: "is not a valid webhook URL", expected };
+  }
   const isSecure = scheme.toLowerCase() === "https" || isLoopback(host);
   return isSecure ? { ok: true, value: text } : { ok: false, what: "does not use HTTPS", expected };
 }

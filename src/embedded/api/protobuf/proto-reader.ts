@@ -36,6 +36,7 @@ export function readFields(message: Buffer): readonly WireField[] {
 function readField(reader: BinaryReader): WireField {
   const tag = reader.uint32();
   const number = tag >>> 3;
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- other values are rejected below
   const type: WireType = tag & 7;
   if (type === WireType.Varint) return { number, kind: "varint", value: BigInt(reader.int64()) };
   if (type === WireType.Bit64) return { number, kind: "double", value: reader.double() };
