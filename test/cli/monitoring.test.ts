@@ -21,8 +21,9 @@ function parseLog(text: string): Record<string, unknown>[] {
     .trimEnd()
     .split("\n")
     .map((line) => JSON.parse(line));
-  for (const entry of entries)
+  for (const entry of entries) {
     expect(Object.keys(entry)).toEqual(expect.arrayContaining(["level", "time", "msg"]));
+  }
   return entries;
 }
 
@@ -63,8 +64,9 @@ describeReal("Monitoring", () => {
       );
       await admin().patch(target, { merge: { data: { colour } } }, { as: "painter" });
     }
-    for (const each of await dashboardQueries())
+    for (const each of await dashboardQueries()) {
       await eventually(each, async () => (await query(each)).length > 0);
+    }
     const commit = await commitFiles(folder, { files: BROKEN });
     async function isFiring(name: string): Promise<boolean> {
       return (

@@ -68,7 +68,7 @@ export class Receiver implements NotificationPort {
   async close(): Promise<void> {
     await new Promise<void>((done) => {
       const cancel = this.#options.clock.after(CLOSE_TIMEOUT_MS, done);
-      void Promise.resolve(this.#draining).then(cancel).then(done);
+      void Promise.resolve(this.#draining).finally(cancel).finally(done);
     });
     this.#isClosed = true;
     this.#endPause?.();

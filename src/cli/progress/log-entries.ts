@@ -70,8 +70,9 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
   for (const refusal of findNew(next.refusals, previous?.refusals, describeRefusal)) {
     // The reconciler has already logged errors of the whole stack.
-    if (refusal.id !== "")
+    if (refusal.id !== "") {
       log.error(describeRefusal(refusal), { stack, object: refusal.id, code: refusal.code });
+    }
   }
   for (const objects of findNew(next.cycles, previous?.cycles, String)) {
     log.error("dependency cycle", { stack, objects });

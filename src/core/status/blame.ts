@@ -224,8 +224,9 @@ function explainAllowance(
   rules: StackRules,
 ): string | undefined {
   const { id, path, object, change } = place;
-  if (place.isSetByGit && !place.hasOwn)
+  if (place.isSetByGit && !place.hasOwn) {
     return allowChange(entry, change, { id, object, rules })?.why;
+  }
   const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
   if (rule !== undefined) return nameAllowRule(rule);
   return isLeft(place, rules) ? undefined : inferAllowance(entry, change.path, { object, rules });

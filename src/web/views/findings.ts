@@ -206,9 +206,7 @@ function renderFight(fight: FightStatus, scene: StackScene): PageNode {
         path === "" ? "the whole object" : element("code", {}, readablePath(path)),
         ` ${countText(count, "time")}`,
       ),
-      ...(fight.allow ?? []).map((entry) =>
-        element("p", {}, ALLOW_HINT, element("code", {}, entry)),
-      ),
+      ...(fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
       element(
         "p",
         { class: "entry-facts" },

@@ -22,6 +22,7 @@ test("each fact is counted under its labels", async () => {
     'lockstep_writes_total{stack="shop",verb="apply"} 3',
     'lockstep_drift_found_total{stack="shop",class="added",action="reverted"} 1',
     'lockstep_objects{stack="shop",phase="Ready"} 2',
+    'lockstep_pass_age_seconds{stack="shop"} 0',
   ]);
 });
 

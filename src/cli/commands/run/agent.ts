@@ -88,8 +88,9 @@ async function runOn(
               live.take(stack, outcome);
               progress.show(next, other, outcome?.steps);
               // Plain progress lines in a pipe have no level that a log collector could alert on.
-              if (!outside.stderr.isTerminal && outside.stderr.log === undefined)
+              if (!outside.stderr.isTerminal && outside.stderr.log === undefined) {
                 logRejection(outside.log, { previous, next });
+              }
               previous = next;
               // Whoever only watches, or is off, has nothing to be tried with.
               if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;

@@ -63,7 +63,7 @@ describe("an addition that no rule names", () => {
     ["binaryData.a", "script", "none", true, CONFIG_MAP],
     ["data.a", "script", "none", false, { ...CONFIG_MAP, data: { b: "" } }],
     ["metadata.annotations.a", "script", "none", false, CONFIG_MAP],
-  ])("%s by %s (role: %s) stays: %s", (path, manager, role, stays, git) => {
+  ])("%s by %s (role: %s) stays: %s", (...[path, manager, role, stays, git]) => {
     const { entry, ...context } = written(git, manager, role, { spec });
     expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(stays);
     expect(
@@ -120,7 +120,7 @@ describe("catalogue rules", () => {
     ["Namespace", "/metadata/labels/team", "rancher", false, {}],
     ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],
     ["Secret", "/data/a", "controller", false, {}],
-  ])("on a %s, %s added by %s stays: %s", (kind, path, manager, stays, annotations) => {
+  ])("on a %s, %s added by %s stays: %s", (...[kind, path, manager, stays, annotations]) => {
     const git = { apiVersion: "v1", kind, metadata: { annotations } };
     const { entry, id } = written(git, manager, "none");
     expect(isAllowed(entry, { id, path, git }, RULES)).toBe(stays);

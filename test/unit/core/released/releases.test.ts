@@ -102,3 +102,10 @@ describe("findReleased", () => {
     expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
   });
 });
+
+test("without a readable CRD, the scale entry shows which path an autoscaler sets", () => {
+  const fieldsV1 = { "f:spec": { "f:count": {} } };
+  const entry = { manager: "scaler", operation: "Update", subresource: "scale", fieldsV1 };
+  const autoscalers = new Map([[objectKey(ID), ["HorizontalPodAutoscaler.autoscaling/shop/web"]]]);
+  expect(lines({ autoscalers }, [entry])).toEqual(["copied /spec/count by controller"]);
+});
