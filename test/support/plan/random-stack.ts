@@ -197,7 +197,9 @@ export class RandomStack {
         valueAt(live, "status", "observedGeneration") === observedGeneration
       )
         continue;
-      const conditions = [{ type: "Complete", status: "True" }];
+      const conditions = [
+        { type: key.startsWith("Job") ? "Complete" : "Available", status: "True" },
+      ];
       this.#live.set(key, withStatus(live, { observedGeneration, conditions }));
     }
   }

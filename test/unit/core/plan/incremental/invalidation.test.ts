@@ -34,8 +34,10 @@ test("a held downgrade notices a new live dependent that it has never read", () 
   const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
   const live = [before, kibana].map((each) => runningAt(each, OLD, "9.1.0"));
   const replan = checkedPlanner();
-  replan(lookOf({ git, before: [before], live: live.slice(0, 1) }));
-  const plan = replan(lookOf({ git, before: [before], live }));
+  const look = learn(lookOf({ git, before: [before], live: live.slice(0, 1) }));
+  replan(look);
+  const { sightings, readings } = lookOf({ git, live });
+  const plan = replan({ ...look, sightings, readings });
   expect(plan.objects[0]?.blockers.map(({ to }) => to.name)).toEqual(["none", "kb"]);
 });
 
@@ -54,7 +56,10 @@ test("a restart is stamped with the active revision, though commits left its wor
     return { ...look, isOnlyLook: true, sources, desired: desiredOf([web], revision) };
   }
   const created = decide(withSecret(lookOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]?.step;
-  const live = withStatus(applyObject(undefined, created?.intent ?? {}), { observedGeneration: 1 });
+  const live = withStatus(applyObject(undefined, created?.intent ?? {}), {
+    observedGeneration: 1,
+    conditions: [{ type: "Available", status: "True" }],
+  });
   const look = learn(withSecret(lookOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD));
   const replan = checkedPlanner();
   expect(replan(look).active).toEqual([]);
