@@ -1,5 +1,6 @@
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
+import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
@@ -7,6 +8,7 @@ import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
 import {
   apiVersionOf,
+  groupOf,
   kindKey,
   type ObjectId,
   objectKey,
@@ -17,8 +19,11 @@ import type { Desired } from "../../core/plan/model/look.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { isProtectedKind } from "../../core/plan/policy/keep.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
+import { findOperatorSources } from "../../core/restart/operator-sources.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { findSources } from "../../core/restart/sources.ts";
+import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import { findRelated } from "../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
@@ -75,6 +80,7 @@ export function permissionsOf(
       ...grantNeeds(each),
     ]),
     ...references,
+    ...relatedNeeds(content),
     ...orphanNeeds(content),
     ...dependencyNeeds(content),
   ];
@@ -183,6 +189,26 @@ function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {
   );
 }
 
+/** A claim's StorageClass says whether it binds late, and a custom resource's pods may tell its version. */
+function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
+  const { versionPaths } = compileHealth(stack.health);
+  const gated = findVersionGated(desired.graph.edges);
+  return desired.manifests.flatMap(({ id, body }): readonly Need[] => {
+    if (kindKey(id) === "PersistentVolumeClaim") {
+      return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH, isOptional: true }];
+    }
+    if (podSelectionOf(body, versionPaths) !== undefined) return watchNeeds(id, [parseKind("Pod")]);
+    const { sources = [] } = findRelated(body, versionPaths, gated.has(objectKey(id))) ?? {};
+    return sources.map(({ apiVersion, kind, namespace }) => ({
+      group: groupOf(apiVersion),
+      kind,
+      namespace,
+      verbs: WATCH,
+      isOptional: true,
+    }));
+  });
+}
+
 function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly Need[] {
   return namespace === ""
     ? []
@@ -197,10 +223,12 @@ function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   };
 }
 
-function restartNeeds({ id, body }: Manifest, { secrets }: StackConfig): readonly Need[] {
+function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig): readonly Need[] {
+  const { id, body } = manifest;
+  if (secrets.watch === "off" || restartChoice(body) === "off") return [];
   const template = templateOf(id, { templates: compileTemplates(secrets) });
-  if (template === undefined || secrets.watch === "off" || restartChoice(body) === "off") return [];
-  return findSources(body, template, secrets).map(({ kind }) => ({
+  const ofPods = template === undefined ? [] : findSources(body, template, secrets);
+  return [...ofPods, ...findOperatorSources(manifest, associations)].map(({ kind }) => ({
     group: "",
     kind,
     namespace: id.namespace,
