@@ -96,17 +96,6 @@ function withMetadata(
   return { ...body, metadata: { ...metadata, [field]: { ...present, ...added } } };
 }
 
-interface MarkedIntent {
-  readonly text: string;
-  readonly intent: Intent;
-}
-
-/** The newest of each intent: then equal marks make the same intent, look after look. */
-const marked = new WeakMap<Intent, readonly MarkedIntent[]>();
-
-/** As last applied, as recorded, as wanted, and a spare. */
-const KEPT_MAX = 4;
-
 /** An intent with what its object carries about its sources. The same one when that is nothing. */
 export function markIntent(
   intent: Intent,
@@ -115,18 +104,17 @@ export function markIntent(
 ): Intent {
   const text = marksText(marks);
   if (text === "") return intent;
-  const known = marked.get(intent) ?? [];
-  const same = known.find((each) => each.text === text);
-  if (same !== undefined) return same.intent;
-  const made: Intent = {
+  const body = placeMarks(intent.body, marks, template);
+  function place(other: JsonObject): JsonObject {
+    return other === intent.body ? body : placeMarks(other, marks, template);
+  }
+  return {
     ...intent,
-    body: placeMarks(intent.body, marks, template),
-    created: placeMarks(intent.created, marks, template),
-    expected: placeMarks(intent.expected, marks, template),
+    body,
+    created: place(intent.created),
+    expected: place(intent.expected),
     hash: digest(`${intent.hash}\n${text}`),
   };
-  marked.set(intent, [{ text, intent: made }, ...known].slice(0, KEPT_MAX));
-  return made;
 }
 
 /** A write that would be right if nothing stood against it. */

@@ -171,7 +171,7 @@ function describeTiming(
 
 function findRecord(last: LastApplied, noted: LastApplied): Intent | undefined {
   if (last.kind !== "known" || noted.kind !== "known") return undefined;
-  return last.intent === noted.intent ? undefined : noted.intent;
+  return last.intent.hash === noted.intent.hash ? undefined : noted.intent;
 }
 
 function decide(

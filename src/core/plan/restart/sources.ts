@@ -1,3 +1,4 @@
+import { memoize } from "../../base/memoize.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Source, SourceState } from "../../restart/decision.ts";
@@ -27,20 +28,13 @@ interface User {
   readonly mark: RestartMarks | undefined;
 }
 
-/** Of sources that somebody still holds: names are digested once. */
-const slots = new WeakMap<UsedSource, string>();
-
-function slotIn(used: UsedSource, { look }: World): string {
-  const slot = slots.get(used) ?? slotOf(used, look.digest);
-  slots.set(used, slot);
-  return slot;
-}
+const slotOnce = memoize(slotOf);
 
 /** What is known of one source; asks for what has to be known. */
 export function findSource(used: UsedSource, user: User, world: World): SeenSource {
   const { kind, name, isOptional } = used;
   const id = sourceId(used, user.item.manifest.id.namespace);
-  const source = { kind, name, isOptional, slot: slotIn(used, world) };
+  const source = { kind, name, isOptional, slot: slotOnce(used, world.look.digest) };
   const state = findState(used, { ...user, id }, world);
   const step = world.decided.get(objectKey(id))?.step;
   if (step === undefined || isBeside(step)) {
@@ -146,7 +140,7 @@ function watches(object: JsonObject, item: ObjectCase, { look }: World): boolean
 function isWorthAsking(used: UsedSource, { item, mark: marks }: User, world: World): boolean {
   if (item.mode.mode !== "enforce") return false;
   if (used.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
-  const mark = marks?.bySlot.get(slotIn(used, world));
+  const mark = marks?.bySlot.get(slotOnce(used, world.look.digest));
   if (mark === undefined) return used.isOptional;
   return mark.baseline !== NOT_WATCHED && mark.baseline !== ABSENT;
 }
