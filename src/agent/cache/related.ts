@@ -5,7 +5,7 @@ import type { Related } from "../../core/rollout/pods/related.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { Index } from "../runtime/collections.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
-import { Watches } from "./watches.ts";
+import type { Watches } from "./watches.ts";
 
 /** The watches for `RolloutReading.related`, which depend on the live state of each object. */
 export class RelatedObjects {

@@ -23,7 +23,8 @@ import {
 } from "../../core/rollout/pods/selector.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import { ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { NO_FACTS } from "../cache/cluster-cache.ts";
 import { listRelated } from "../cache/related.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 

@@ -2,7 +2,7 @@ import { groupBy } from "../../core/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { manifestAtKey } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
-import { ClusterCache } from "../cache/cluster-cache.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { Siblings } from "../siblings/siblings.ts";

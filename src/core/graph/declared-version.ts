@@ -154,8 +154,9 @@ function compilePath(text: string): FieldPath {
 function textOf(body: JsonObject, path: FieldPath): string | undefined {
   const found = fieldAt(body, path);
   // A number in an unknown kind's spec.version is often a schema revision, and 1.10 has lost its zero.
-  if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared)
+  if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared) {
     return String(found);
+  }
   if (typeof found !== "string") return undefined;
   const isImage = found.includes(":") && !found.startsWith("sha256:");
   return filled(isImage ? (imageVersion(found) ?? found) : found);

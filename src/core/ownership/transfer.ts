@@ -120,8 +120,9 @@ function changeOwn(
   const { releases = EMPTY_SET } = input;
   const apiVersion = versionOfOwn(own, input);
   const keepsVersion = own === undefined || own.apiVersion === apiVersion;
-  if (keepsVersion && isEmptySet(gained) && isEmptySet(intersectSets(fields, releases)))
+  if (keepsVersion && isEmptySet(gained) && isEmptySet(intersectSets(fields, releases))) {
     return undefined;
+  }
   const fresh = { manager: input.manager, operation: "Apply", apiVersion: input.apiVersion };
   return {
     ...(own?.raw ?? fresh),

@@ -159,11 +159,8 @@ function normalisePullRequest(
 }
 
 /** References become associations. */
-function normaliseSecrets({
-  window,
-  references: _,
-  ...rest
-}: WrittenStack["secrets"]): StackConfig["secrets"] {
+function normaliseSecrets(written: WrittenStack["secrets"]): StackConfig["secrets"] {
+  const { window, references: _, ...rest } = written;
   return { ...rest, windowMs: window };
 }
 

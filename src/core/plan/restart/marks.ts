@@ -35,8 +35,9 @@ export function markCase(item: ObjectCase, world: World): ObjectCase {
   const labelOnly = findOperatorSources(manifest, associations).map(
     (used) => findSource(used, user, world).now,
   );
-  if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present)))
+  if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
     return item;
+  }
   return placeDecision({ item, template, present, seen, labelOnly }, world);
 }
 

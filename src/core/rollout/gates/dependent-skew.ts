@@ -69,8 +69,9 @@ function checkLowering(
     want,
     declares: declaresVersion(end, seen.paths),
   });
-  if (ceil !== OPEN || seen.known === undefined || !mayExceed(seen.known, written, edge.compare))
+  if (ceil !== OPEN || seen.known === undefined || !mayExceed(seen.known, written, edge.compare)) {
     return ceil;
+  }
   return unknownVersionGate(edge, party, { want, detail: explainBareMajor(seen.known, written) });
 }
 

@@ -119,8 +119,9 @@ function checkRise({ end, paths, written, direction }: Upward): GateFinding {
   const floor = floorOf(party, { paths, trust: edge.trust });
   switch (floor.kind) {
     case "version":
-      if (!mayExceed(written, floor.version, edge.compare))
+      if (!mayExceed(written, floor.version, edge.compare)) {
         return observedGate(end, { want, paths });
+      }
       return compareVersions(written, floor.version, edge.compare) > 0
         ? behindGate(end, { written, floor: floor.version, paths })
         : unknownFloorGate(end, {

@@ -63,8 +63,9 @@ function podsOfCustomKind(
   paths?: VersionPaths,
 ): readonly JsonObject[] {
   const { podLabel } = versionRuleOf(object, paths);
-  if (podLabel !== undefined)
+  if (podLabel !== undefined) {
     return pods.filter((pod) => labelOf(pod, podLabel) === idOf(object).name);
+  }
   return related ?? pods.filter((pod) => controllerUidOf(pod) === uidOf(object));
 }
 

@@ -41,8 +41,9 @@ export function parseVersion(text = ""): Version | undefined {
   const parts = splitSuffix(suffix);
   if (numbers === undefined || parts === undefined) return undefined;
   const isOneNumber = !numbers.includes(".");
-  if (isOneNumber && (numbers.length > BARE_MAJOR_DIGITS_MAX || DATE_OR_HASH.test(suffix)))
+  if (isOneNumber && (numbers.length > BARE_MAJOR_DIGITS_MAX || DATE_OR_HASH.test(suffix))) {
     return undefined;
+  }
   const { prerelease, variant } = parts;
   const release = `${numbers}.0.0`.split(".", 3).join(".");
   const parsed = semver.parse(prerelease === "" ? release : `${release}-${prerelease}`);
@@ -148,8 +149,9 @@ export function highestOf(versions: readonly Version[]): Version | undefined {
 export function isSameVersion(running: string, declared: string): boolean {
   if (running === declared) return true;
   const [have, want] = [parseVersion(running), parseVersion(declared)];
-  if (have === undefined || want === undefined || (have.isBareMajor && !want.isBareMajor))
+  if (have === undefined || want === undefined || (have.isBareMajor && !want.isBareMajor)) {
     return false;
+  }
   return (
     agree(have.build, want.build) &&
     agree(have.variant, want.variant) &&
