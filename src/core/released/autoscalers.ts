@@ -59,10 +59,12 @@ function hasNumber(value: Json | undefined): boolean {
 
 /** Whether an object is one of these kinds. */
 export function isAutoscaler({ group, kind }: Pick<ObjectId, "group" | "kind">): boolean {
-  return [...Object.values(AUTOSCALERS), ELASTIC_AUTOSCALER].some(
-    (each) => each.kind === kind && each.group === group,
-  );
+  return GROUPS.get(kind) === group;
 }
+
+const GROUPS: ReadonlyMap<string, string> = new Map(
+  [...Object.values(AUTOSCALERS), ELASTIC_AUTOSCALER].map(({ kind, group }) => [kind, group]),
+);
 
 /** Which autoscalers set the replicas of an object, by the key of the object; what is no autoscaler is passed over. */
 export function indexAutoscalers(

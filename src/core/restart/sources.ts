@@ -1,4 +1,5 @@
 import { groupBy } from "../base/group-by.ts";
+import { memoize } from "../base/memoize.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
 
@@ -17,15 +18,12 @@ export interface UsedSource {
 export const SOURCES_MAX = 200;
 
 interface Found {
-  readonly imagePullSecrets: boolean;
   readonly used: readonly UsedSource[];
   /** How many more there are. */
   readonly leftOut: number;
 }
 
-const NOTHING_FOUND: Found = { imagePullSecrets: false, used: [], leftOut: 0 };
-
-const found = new WeakMap<JsonObject, Found>();
+const NOTHING_FOUND: Found = { used: [], leftOut: 0 };
 
 interface FindOptions {
   /** Whether image pull secrets count. */
@@ -56,9 +54,10 @@ function lookThrough(
   { imagePullSecrets }: FindOptions,
 ): Found {
   const spec = objectAt(body, ...template, "spec");
-  if (spec === undefined) return NOTHING_FOUND;
-  const known = found.get(spec);
-  if (known?.imagePullSecrets === imagePullSecrets) return known;
+  return spec === undefined ? NOTHING_FOUND : searchSpec(spec, imagePullSecrets);
+}
+
+const searchSpec = memoize((spec: JsonObject, imagePullSecrets: boolean): Found => {
   const references = findSourceReferences(spec).filter(
     ({ pullsImages }) => imagePullSecrets || !pullsImages,
   );
@@ -66,10 +65,8 @@ function lookThrough(
     (group) => describe(group),
   );
   const used = all.slice(0, SOURCES_MAX);
-  const made = { imagePullSecrets, used, leftOut: all.length - used.length };
-  found.set(spec, made);
-  return made;
-}
+  return { used, leftOut: all.length - used.length };
+});
 
 function describe(group: readonly SourceReference[]): readonly UsedSource[] {
   const [first] = group;

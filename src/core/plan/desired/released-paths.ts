@@ -1,3 +1,4 @@
+import { memoize } from "../../base/memoize.ts";
 import type { Lint, Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject } from "../../object/json.ts";
 import { isEmptySet } from "../../ownership/fields/field-set.ts";
@@ -92,7 +93,7 @@ export function findReleaseGrounds({
   readonly desired: Pick<Desired, "manifests">;
   readonly rules: StackRules;
 }): ReleaseGrounds {
-  const inGit = desired.manifests.flatMap(({ id, body }) => (isAutoscaler(id) ? [body] : []));
+  const inGit = findAutoscalers(desired.manifests);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live]),
     unlisted: autoscalers.unlisted,
@@ -102,3 +103,8 @@ export function findReleaseGrounds({
     nowMs,
   };
 }
+
+/** Live autoscalers change far more often than Git. */
+const findAutoscalers = memoize((manifests: readonly Manifest[]) =>
+  manifests.filter(({ id }) => isAutoscaler(id)).map(({ body }) => body),
+);

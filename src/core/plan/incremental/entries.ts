@@ -71,6 +71,7 @@ export class Entries {
     let hasNewTier = false;
     const listed = manifests.map((manifest, index) => {
       const same = this.#listed[index];
+      if (same?.manifest === manifest && graph === before?.graph) return same;
       const entry = same?.manifest === manifest ? same : this.#open(manifest);
       const tier = graph.tiers.get(entry.key) ?? 0;
       if (tier !== entry.tier || !dequal(entry.manifest, manifest)) changed.push(entry.key);
@@ -113,20 +114,20 @@ export class Entries {
   /** @returns The objects that the new revision affects even if their manifests are the same. */
   #leave(before: Desired, look: Look): ObjectKey[] {
     const { revision } = before;
-    const changed = findGraphChanges(before.graph, look.desired.graph);
+    const changed = [...findGraphChanges(before.graph, look.desired.graph)].flatMap(
+      (key) => this.get(String(key))?.key ?? [],
+    );
     for (const entry of this.#listed) {
       const { key, manifest, described } = entry;
       const applied =
         described?.lastApplied.kind === "known" ? described.lastApplied.intent.revision : undefined;
       if (applied === revision && manifest.digest === undefined) {
         entry.applied = { revision, manifest };
-        if (!dequal(look.earlier.get(manifestAtKey(key, revision)) ?? manifest, manifest))
-          changed.add(key);
       }
       const isReturn = applied === look.desired.revision && applied !== revision;
-      if (applied === undefined || isReturn || described?.isPending === true) changed.add(key);
+      if (applied === undefined || isReturn || described?.isPending === true) changed.push(key);
     }
-    return this.#listed.filter(({ key }) => changed.has(key)).map(({ key }) => key);
+    return changed;
   }
 }
 

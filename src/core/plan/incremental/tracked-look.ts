@@ -18,7 +18,7 @@ export class TrackedLook {
   /** The values of the unkeyed fields when they were read. */
   readonly #copies = new Map<keyof Look, unknown>();
 
-  /** @param recall Answers for `earlier` where the snapshot has none. */
+  /** @param recall Answers for `earlier` that take precedence over the snapshot's. */
   constructor(look: Look, log: ReadLog, recall: (key: string) => Manifest | undefined) {
     this.#look = look;
     this.#log = log;
@@ -76,7 +76,7 @@ export class TrackedLook {
       ),
       earlier: new TrackedMap(
         this.#log,
-        (key) => this.#look.earlier.get(key) ?? recall(key),
+        (key) => recall(key) ?? this.#look.earlier.get(key),
         () => this.#look.earlier.keys(),
       ),
     };
