@@ -42,8 +42,9 @@ export class CheckedPlanner {
   /** The planner remembers manifests of revisions that were active. Where it does not ask, the full plan gets what Git has. */
   #findUnasked(text: string, { questions }: Plan): Manifest | undefined {
     const [key, commit] = text.split("\n");
-    if (questions.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key))
+    if (questions.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
       return undefined;
+    }
     return this.#source.commits
       .find(({ revision }) => revision === commit)
       ?.desired.manifests.find(({ id }) => objectKey(id) === key);

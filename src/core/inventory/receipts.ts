@@ -83,8 +83,9 @@ export class Receipts {
     const { uid, verified } = verification;
     const salt = { plain: "", keyed: secret, none: undefined }[verification.receipt ?? "plain"];
     // If we own no field, the digest would stay the same through any edit.
-    if (salt === undefined || verified === undefined || verified.ownedDigest === "")
+    if (salt === undefined || verified === undefined || verified.ownedDigest === "") {
       return undefined;
+    }
     const hex = this.#digest(
       [salt, this.#context, uid, verified.intentHash, verified.ownedDigest].join("\n"),
     );

@@ -41,9 +41,9 @@ export class Planner {
     let state = this.#state;
     // An exception must not leave half-updated state behind.
     this.#state = undefined;
-    if (state === undefined || changed === "all" || state.isOutdatedBy(look))
+    if (state === undefined || changed === "all" || state.isOutdatedBy(look)) {
       state = new PlanState(look);
-    else state.observe(look, changed);
+    } else state.observe(look, changed);
     const plan = state.world.run(Infinity, undefined, () => assemblePlan(state, look)).value;
     this.#state = state;
     return plan;

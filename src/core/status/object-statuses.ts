@@ -39,8 +39,9 @@ export class ObjectStatuses {
     }
     this.#plans = plans;
     this.#writing = writing;
-    if (changed.size > 0 || plans.length !== this.#objects.length)
+    if (changed.size > 0 || plans.length !== this.#objects.length) {
       this.#replace(changed, plans.length);
+    }
     return { objects: this.#objects, ids: this.#ids, areSettled: this.#unsettledCount === 0 };
   }
 
@@ -51,8 +52,9 @@ export class ObjectStatuses {
     const outdated = new Set(this.#writing);
     if (plans === this.#plans && previous === this.#objects) return outdated;
     for (let index = 0; index < plans.length; index += 1) {
-      if (plans[index] !== this.#plans[index] || previous[index] !== this.#objects[index])
+      if (plans[index] !== this.#plans[index] || previous[index] !== this.#objects[index]) {
         outdated.add(index);
+      }
     }
     return outdated;
   }
@@ -60,8 +62,9 @@ export class ObjectStatuses {
   #replace(changed: ReadonlyMap<number, ObjectStatus>, length: number): void {
     const objects = this.#objects.slice(0, length);
     let hasSameIds = length === this.#objects.length;
-    for (const dropped of this.#objects.slice(length))
+    for (const dropped of this.#objects.slice(length)) {
       this.#unsettledCount -= countUnsettled(dropped);
+    }
     for (const [index, status] of changed) {
       hasSameIds &&= objects[index]?.id === status.id;
       this.#unsettledCount += countUnsettled(status) - countUnsettled(objects[index]);

@@ -125,8 +125,9 @@ export class RandomStack {
     const { nowMs, isSuspended } = this.#look;
     this.#set({ nowMs: nowMs + dice.pick([0, 1, 1, 6_000, 40_000, 120_000]) });
     if (dice.chance(0.02)) this.#set({ nowMs: nowMs - 100_000 });
-    if (dice.chance(isSuspended === true ? 0.5 : 0.02))
+    if (dice.chance(isSuspended === true ? 0.5 : 0.02)) {
       this.#set({ isSuspended: isSuspended !== true });
+    }
     if (dice.chance(0.6)) this.#rollOut();
     dice.pick<() => void>([
       () => undefined,
@@ -195,8 +196,9 @@ export class RandomStack {
       if (
         !/^(Deployment|Job)/.test(key) ||
         valueAt(live, "status", "observedGeneration") === observedGeneration
-      )
+      ) {
         continue;
+      }
       const conditions = [
         { type: key.startsWith("Job") ? "Complete" : "Available", status: "True" },
       ];

@@ -62,8 +62,9 @@ function mayRefer(object: JsonObject, associations: readonly Association[]): boo
 
 function selectReferring(key: ObjectKey, { look }: World): Written | undefined {
   const sighting = look.sightings.get(key);
-  if (sighting?.kind !== "present" || !mayRefer(sighting.object, look.rules.associations))
+  if (sighting?.kind !== "present" || !mayRefer(sighting.object, look.rules.associations)) {
     return undefined;
+  }
   return { id: idOf(sighting.object), body: sighting.object };
 }
 
@@ -89,8 +90,9 @@ function findSiblingEdges({ cases, look }: World): readonly Edge[] {
     const { associations, readings } = sibling;
     const live: Written[] = [];
     for (const [key, { object }] of readings ?? []) {
-      if (!mayRefer(object, associations) || cases.has(key) || !isOfSibling(object, sibling))
+      if (!mayRefer(object, associations) || cases.has(key) || !isOfSibling(object, sibling)) {
         continue;
+      }
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
     const input = { manifests: desired.manifests, associations };

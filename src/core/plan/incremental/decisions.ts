@@ -55,8 +55,9 @@ export class DecisionTable {
 
   remove(entry: Entry): void {
     this.#readers.set(entry, []);
-    for (const each of [this.#dirty, this.#active, this.#expiriesMs, this.#requests])
+    for (const each of [this.#dirty, this.#active, this.#expiriesMs, this.#requests]) {
       each.delete(entry);
+    }
   }
 
   /** Includes the objects that are still undecided, because their timers are unknown. */
@@ -75,8 +76,9 @@ export class DecisionTable {
     if (ordered !== this.#ordered) this.#objects = plansOf(ordered);
     else if (changed.length > 0) this.#objects = withPlans(this.#objects, changed);
     this.#ordered = ordered;
-    for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b)))
+    for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
       this.#world.request(requests);
+    }
     return { objects: this.#objects, active: plansOf([...this.#active].toSorted(byRank)) };
   }
 

@@ -25,8 +25,9 @@ export class TrackedLook {
     const direct = { ...commonFields(look), ...this.#keyedFields(recall) };
     this.view = { ...look, ...direct };
     for (const field of fieldsOf(look)) {
-      if (!(field in direct))
+      if (!(field in direct)) {
         Object.defineProperty(this.view, field, { get: () => this.#read(field) });
+      }
     }
   }
 
