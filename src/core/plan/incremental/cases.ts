@@ -76,9 +76,9 @@ export class CaseTable {
     );
     this.#readers.set(entry, inputs);
     entry.described = value;
-    return (
-      (entry.manifest.hook === undefined || entry.base === undefined) && this.#setBase(entry, value)
-    );
+    // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
+    const staysHook = entry.manifest.hook !== undefined && entry.base?.manifest.hook !== undefined;
+    return !staysHook && this.#setBase(entry, value);
   }
 
   #setBase(entry: Entry, item: ObjectCase): boolean {

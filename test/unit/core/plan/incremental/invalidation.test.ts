@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { contentKeys } from "../../../../../src/adapters/digest/create-content-keys.ts";
+import { readHooks } from "../../../../../src/core/manifest/hook-annotations.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
 import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../../src/core/plan/model/look.ts";
@@ -82,4 +83,16 @@ test("a fight whose next revert is not due stays current as time passes", () => 
   replan(look);
   const nowMs = look.nowMs + 1_000;
   expect(replan({ ...look, nowMs }).objects[0]?.learned.fights.whole?.seenMs).toBe(nowMs);
+});
+
+test("an object that becomes a hook no longer counts as a change that makes hooks due", () => {
+  const job = manifest("Job.batch/shop/migrate");
+  const annotated = manifest("Job.batch/shop/migrate", {
+    annotations: { "argocd.argoproj.io/hook": "PostSync" },
+  });
+  const hooks = readHooks(annotated.body).map((hook) => ({ hook, ...annotated }));
+  const look = learn(lookOf({ git: [job], rules: { mode: "observe" } }));
+  const replan = checkedPlanner();
+  replan(look);
+  expect(replan({ ...look, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
 });
