@@ -131,6 +131,7 @@ describeReal("Applying without dead ends", () => {
     const stack = await openTestStack({ whenDone: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "Immediate");
     await commitOnly(stack, storageClass, claim, CLAIM_USER);
+    await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
       blockersOf(stack, idIn(stack.namespace, CLAIM_USER)).join().includes("not Bound"),
     );

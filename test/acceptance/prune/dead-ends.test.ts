@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/object/json.ts";
 import { freshGroup, serveKind } from "../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
@@ -95,6 +95,7 @@ describeReal("Pruning without dead ends", () => {
   }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });
     await commitOnly(stack, UNSCHEDULABLE, ingress("admin"));
+    await stack.pass();
     await passUntil(
       stack,
       "the Ingress is applied",

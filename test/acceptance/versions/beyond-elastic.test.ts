@@ -39,6 +39,7 @@ describeReal("Version gates beyond Elastic", () => {
       running("queue", "4.1.0-rc.1"),
       running("worker", "1.0.0", "Deployment.apps/queue@>=4.1.0"),
     );
+    await stack.pass();
     const held = (await stack.sync()).objects.filter(({ phase }) => phase !== "Ready");
     expect(
       held.map(({ id, blockers }) => `${id.split("/").at(-1)} ${blockers[0]?.reason}`),

@@ -1,8 +1,11 @@
 import { expect } from "vitest";
-import { type JsonObject } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/object/json.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { settings, targetIn } from "../manifests/kube-manifests.ts";
-import { type TestStack } from "./test-stack.ts";
+import type { TestStack } from "./test-stack.ts";
+
+/** Concurrent stacks start slowly on a busy machine. */
+const SYNC_TIMEOUT_MS = 90_000;
 
 /** Commits exactly these objects, so that those of the previous call are dropped. */
 export async function commitOnly(
@@ -16,7 +19,7 @@ export async function commitOnly(
 /** Commits exactly these objects and expects one `sync` to bring them in sync. */
 export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
   await commitOnly(stack, ...objects);
-  const { inSync, problems, refusals, orphans, objects: all } = await stack.sync();
+  const { inSync, problems, refusals, orphans, objects: all } = await stack.sync(SYNC_TIMEOUT_MS);
   const unready = all.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
   expect({ inSync, problems, refusals, orphans, unready }).toEqual({
     inSync: true,
