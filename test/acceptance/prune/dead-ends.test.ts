@@ -53,7 +53,8 @@ describeReal("Pruning without dead ends", () => {
       { as: "queue-operator" },
     );
     await commitOnly(stack);
-    await passUntil(stack, "the queue drains", ({ orphans }) =>
+    stack.start();
+    await stack.until("the queue drains", ({ orphans }) =>
       orphans.some(({ reason }) => reason.includes("example.org/drain")),
     );
     expect(await findLive(stack, consumer)).toBeUndefined();
@@ -67,6 +68,7 @@ describeReal("Pruning without dead ends", () => {
       { merge: { metadata: { finalizers: null } } },
       { as: "queue-operator" },
     );
+    await stack.stop();
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
   });
 
@@ -111,13 +113,14 @@ describeReal("Pruning without dead ends", () => {
     const volumes = [{ name: "old", configMap: { name: "old" } }];
     await syncOnly(stack, deployment("trainer", { pod: { volumes } }), settings("old", {}));
     await commitOnly(stack, UNSCHEDULABLE);
-    await stack.pass();
+    stack.start();
     await eventually(
       "both pods exist",
       async () =>
         (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))
           .length === 2,
     );
+    await stack.stop();
     await passes(stack, 2);
     expect((await stack.pass()).orphans).toMatchObject([{ action: "hold" }]);
   });
