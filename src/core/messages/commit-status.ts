@@ -74,6 +74,8 @@ function problemText(problems: readonly Problem[]): string {
 
 function cut(text: string, max: number): string {
   // A problem may quote what Git holds.
-  const line = maskCredentials(text.replaceAll(/\s+/g, " "));
+  const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
+  // GitHub refuses a description with characters above U+FFFF.
+  const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");
   return line.length <= max ? line : `${line.slice(0, max - 1)}…`;
 }

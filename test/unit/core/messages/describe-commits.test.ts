@@ -91,3 +91,10 @@ describe("what the forge is told of commits", () => {
     expect(line).toMatch(/not applied: web.yaml: a b x+…$/);
   });
 });
+
+test("replaces characters above U+FFFF, which GitHub refuses", () => {
+  const problems = [{ where: "a.yaml", what: "bad name é🚀" }];
+  expect(lines({ revision: "", tip: TIP, problems })).toEqual([
+    "beef failure not applied: a.yaml: bad name é\uFFFD",
+  ]);
+});
