@@ -72,4 +72,6 @@ export interface CommitStatus {
   readonly state: "pending" | "success" | "failure";
   readonly description: string;
   readonly url?: string;
+  /** Without it, GitLab may add the status to the pipeline of any branch that contains the commit. */
+  readonly branch?: string;
 }

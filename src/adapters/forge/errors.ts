@@ -62,6 +62,12 @@ function describe(
         code: "not-found",
         text: `cannot ${action}: not found (${quoted}): check reports.pullRequest.repository, the branches, and the token's access`,
       };
+    case 405:
+      // GitLab does not redirect writes to a renamed project.
+      return {
+        code: "refused",
+        text: `the forge rejected the request to ${action} (${quoted}): if the repository was renamed or moved, update reports.pullRequest.repository`,
+      };
     case 408:
     case 504:
       return { code: "timed-out", text: `the request to ${action} timed out (${quoted})` };

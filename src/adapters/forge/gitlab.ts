@@ -149,7 +149,7 @@ async function setCommitStatus(
   commit: string,
   status: CommitStatus,
 ): Promise<void> {
-  const { context, state, description, url } = status;
+  const { context, state, description, url, branch } = status;
   refuseLongTexts({ description }, LIMITS, api);
   const question: ForgeQuestion = {
     method: "POST",
@@ -159,6 +159,7 @@ async function setCommitStatus(
       state: state === "failure" ? "failed" : state,
       description,
       ...(url === undefined ? {} : { target_url: url }),
+      ...(branch === undefined ? {} : { ref: branch }),
     },
     action: `set the status of commit ${commit}`,
   };

@@ -85,6 +85,7 @@ export class CommitStatusPublisher {
         context: `lockstep/${clusterName}/${config.name}`,
         state,
         description,
+        branch: config.source.branch,
       });
       this.#sent.set(commit, next);
       this.#updateAtMs = ports.clock.now() + UPDATE_MS;

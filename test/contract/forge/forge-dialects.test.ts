@@ -1,3 +1,4 @@
+import { json } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { makeGitHubWorld, makeGitLabWorld } from "../../support/forge/forge-world.ts";
 import { refusalOf } from "../../support/git/source-texts.ts";
@@ -6,6 +7,36 @@ const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 
 describe("only at GitLab", () => {
+  test("a commit status names its branch", async () => {
+    const world = await makeGitLabWorld();
+    const repository = await world.makeRepository();
+    let sent: unknown;
+    world.forge.intercept = (request, response) => {
+      void json(request).then((body) => {
+        sent = body;
+        return response.writeHead(201, { "content-type": "application/json" }).end("{}");
+      });
+      return true;
+    };
+    const status = { context: "c", state: "success", description: "d", branch: "staging" } as const;
+    await world.open(repository).setCommitStatus("c0ffee", status);
+    expect(sent).toMatchObject({ ref: "staging" });
+    await world.close();
+  });
+
+  test("a write to a renamed project names the setting to change", async () => {
+    const world = await makeGitLabWorld();
+    const repository = await world.makeRepository();
+    world.forge.intercept = (_, response) => {
+      response.writeHead(405, { "content-type": "application/json" }).end("{}");
+      return true;
+    };
+    expect(await refusalOf(world.open(repository).comment(1, "b"))).toContain(
+      "renamed or moved, update reports.pullRequest.repository",
+    );
+    await world.close();
+  });
+
   test("a line of a text is no command to GitLab", async () => {
     const world = await makeGitLabWorld();
     const repository = await world.makeRepository();
