@@ -1,4 +1,3 @@
-import { totalmem } from "node:os";
 import { defineConfig } from "vitest/config";
 import { bundleStory } from "./test/simulation/bundle-story.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
@@ -123,8 +122,6 @@ const REAL = [
       include: ["test/acceptance/**/*.test.ts"],
       exclude: [RUNS_ALONE, TIMED, RANDOM],
       ...CONTROL_PLANE,
-      // These tests wait for pods and Leases about half of the time. Each worker's servers take 1 GiB.
-      maxWorkers: totalmem() > 8 * 2 ** 30 ? 4 : 2,
       testTimeout: 120_000,
       sequence: { groupOrder: 4 },
     },

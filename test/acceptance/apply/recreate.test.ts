@@ -172,9 +172,7 @@ describeReal("objects that cannot be changed", () => {
         user === stack.user.name && resource === "deployments" && verb !== "watch",
     );
     const told = own.filter(({ verb, code }) => verb !== "get" && code < 300).map(briefEntry);
-    // A process that takes the stack over looks for drift first.
     expect(told).toEqual([
-      "patch deployments/web dry-run 200",
       "create deployments dry-run 201",
       "delete deployments/web 200",
       "patch deployments/web dry-run 201",

@@ -14,6 +14,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
+import { setLeader } from "../agent/leadership.ts";
 import { freshNamespace, type TestUser, takeUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
@@ -128,7 +129,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     async sync(timeoutMs = 30_000) {
       // Like a sync in a process of its own: no pass at the tip of an earlier one.
       await stack.source.fetch();
-      return syncStack(stack, {
+      const status = await syncStack(stack, {
         signal: new AbortController().signal,
         schedule: cronSchedule,
         lease,
@@ -137,6 +138,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
         timeoutMs,
         onStatus: () => undefined,
       });
+      // A later `pass` must not depend on how much of the released Lease is left.
+      if (stack.elector.isLeader) setLeader(stack, true);
+      return status;
     },
     start() {
       const end = new AbortController();
