@@ -360,7 +360,7 @@ export class ClusterCache {
     this.#needsResync = false;
     for (const key of keys) {
       for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
-      for (const key of keys) for (const reader of this.#related.readersOf(key)) keys.add(reader);
+      for (const reader of this.#related.readersOf(key)) keys.add(reader);
     }
     for (const key of keys) {
       const watches = this.watches.covering(key);
