@@ -44,6 +44,13 @@ export class Memory {
     return { fights: renderFights(this.fights), restarts: renderFights(repeated) };
   }
 
+  /** Whether a rejected write is about to be retried, because a pruned object may have freed its port, name or quota. */
+  isRetryingAfterPrune(nowMs: number): boolean {
+    return [...this.#notable.values()].some(
+      ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > nowMs,
+    );
+  }
+
   set(key: ObjectKey, entry: ObjectMemory | undefined): void {
     if (!put(this.#entries, key, entry)) return;
     const notable =

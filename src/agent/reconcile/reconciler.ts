@@ -152,6 +152,7 @@ export class Reconciler {
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
+    if (this.planning.memory.isRetryingAfterPrune(this.setup.ports.clock.now())) return false;
     return (
       source.tip !== "" &&
       (status.revision === source.tip || source.isTipRejected) &&

@@ -102,3 +102,23 @@ describe("the brake", () => {
     expect(deletes(fake)).toEqual([]);
   });
 });
+
+test("a sync waits for the retry of a write that was rejected just after a prune", async () => {
+  const { clock, cluster, source, stack } = openFakeStack();
+  async function syncTo(name: string) {
+    source.commit({ "k.yaml": configMapText("keep", "1"), "a.yaml": configMapText(name, "1") });
+    await stack.source.fetch();
+    for (let count = 0; count < 5; count += 1) await stack.pass();
+  }
+  await syncTo("old");
+  cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/shop/new") {
+      throw new ClusterError("invalid", "provided port is already allocated");
+    }
+  };
+  await syncTo("new");
+  expect([stack.status.orphans, stack.hasFinished]).toEqual([[], false]);
+  await clock.pass(2_000);
+  await stack.pass();
+  expect(stack.hasFinished).toBe(true);
+});
