@@ -48,7 +48,7 @@ describeReal("what changes while a gate is shut", () => {
     const stack = await openTestStack({
       wrapCluster: (cluster) =>
         interpose(cluster, {
-          async beforeApply({ ref }) {
+          async afterApply({ ref }) {
             if (ref.id.name !== "a2" || second !== "") return;
             second = await stack.commit(settingsInOrder(names, "second"));
             await eventually(
