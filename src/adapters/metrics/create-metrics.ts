@@ -45,8 +45,9 @@ export function createMetrics(): ScrapedMetrics {
     labelNames: ["stack"],
     registers: [registry],
     collect() {
-      for (const [stack, atMs] of passStartsMs)
+      for (const [stack, atMs] of passStartsMs) {
         passAge.set({ stack }, (performance.now() - atMs) / 1000);
+      }
     },
   });
   return {

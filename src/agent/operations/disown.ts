@@ -23,7 +23,7 @@ const CONFLICTS_MAX = 5;
  * @throws {ClusterError}
  */
 export async function disownSource(
-  stack: Reconciler,
+  stack: Pick<Reconciler, "setup">,
   asked: ObjectId,
   how: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
@@ -40,7 +40,7 @@ export async function disownSource(
 }
 
 async function disownOnce(
-  { setup }: Reconciler,
+  { setup }: Pick<Reconciler, "setup">,
   id: ObjectId,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {

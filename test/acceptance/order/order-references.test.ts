@@ -195,8 +195,9 @@ async function edgesOf(
   await stack.stack.source.fetch();
   await stack.stack.source.activate();
   const { desired } = stack.stack.source;
-  if (desired?.revision !== stack.stack.source.tip)
+  if (desired?.revision !== stack.stack.source.tip) {
     return [JSON.stringify(stack.stack.source.problems)];
+  }
   return describeGraph(desired.graph).edges.map(
     ({ from, to, gate, origin, informational }) =>
       `${shortId(from)} → ${to} ${origin}${informational ? " informational" : ""}${gate === "lockstep" ? "" : ` ${gate}`}`,

@@ -118,7 +118,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
       },
     });
     const { setup } = stack.stack;
-    const racing = { ...stack.stack, setup: { ...setup, ports: { ...setup.ports, cluster } } };
+    const racing = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
     await disownSource(racing, DB_ID, { isDryRun: false });
     expect(isDone).toBe(true);
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());

@@ -52,8 +52,9 @@ export async function revertAll(
 /** What the agent is after a restart: the outside is as it was left. */
 export async function startAnew(world: FakeStack): Promise<FakeStack> {
   const { stack } = world;
-  for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder])
+  for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {
     part.stop();
+  }
   world.forge.onRequest = () => undefined;
   const again = openFakeStack({ config: OFFERING, like: world });
   await pass(again);

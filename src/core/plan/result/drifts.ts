@@ -185,12 +185,12 @@ function conditionOf(messages: readonly string[]): FightDescription["conditions"
 function fightMessage(contested: readonly ListedFight[]): readonly string[] {
   const [first, ...others] = contested;
   if (first === undefined) return [];
-  const { path, managers, count, isContested, isStopped, state } = first;
+  const { path, managers, count, isStopped, state } = first;
   const told = explainFight({
     path: showPath(path),
     managers: managers.map(showText),
     count,
-    contested: isContested,
+    contested: first.isContested,
     stopped: isStopped,
     state,
   });

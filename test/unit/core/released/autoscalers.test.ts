@@ -38,7 +38,7 @@ test.each([
   },
 ])("$what", ({ text, lines }) => {
   const index = indexAutoscalers([yaml(text), yaml(text)]);
-  expect([...index].map(([target, holders]) => `${target} by ${holders.join(", ")}`)).toEqual(
-    lines,
-  );
+  expect(
+    [...index].map(([target, holders]) => `${target} by ${holders.map(String).join(", ")}`),
+  ).toEqual(lines);
 });
