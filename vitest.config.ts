@@ -87,6 +87,8 @@ const REAL = [
       ...WITH_PROCESSES,
       name: "programs",
       include: ["test/programs/**/*.test.ts"],
+      // Each concurrent kubectl session runs its own embedded cluster.
+      testTimeout: 180_000,
       maxConcurrency: 12,
     },
   },
