@@ -127,7 +127,9 @@ export class MemberKinds {
       const where = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const isStale =
-        state?.kind === "unreadable" && state.resourceVersion !== "" && this.#inGit.includes(where);
+        state?.kind === "unreadable" && // A watch over several namespaces has no single resource version.
+        (state.resourceVersion !== "" || state.objects.size > 0) &&
+        this.#inGit.includes(where);
       return isStale
         ? [{ where, what: `drift is unknown until the watch recovers: ${state.reason}` }]
         : [];

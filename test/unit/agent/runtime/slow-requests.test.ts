@@ -202,3 +202,30 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   await fake.clock.pass(120_000);
   expect([early, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
 });
+
+test("a stack that watches single namespaces is not in sync while a watch has failed", async () => {
+  const fake = openFakeStack({ config: ["allow: { namespaces: [shop] }"] });
+  const follow = fake.cluster.follow.bind(fake.cluster);
+  let isDown = false;
+  const handlers: Parameters<typeof follow>[1][] = [];
+  fake.cluster.follow = (selection, onChange) => {
+    const watch = follow(selection, onChange);
+    handlers.push(onChange);
+    return {
+      selection,
+      stop: () => watch.stop(),
+      relist: () => watch.relist(),
+      state: () =>
+        isDown
+          ? { ...watch.state(), kind: "unreadable", code: "unreachable", reason: "no answer" }
+          : watch.state(),
+    };
+  };
+  fake.source.commit(files("1"));
+  runFakeStack(fake);
+  for (isDown of [false, true, false]) {
+    for (const onChange of handlers) onChange(undefined);
+    await fake.clock.pass(10_000);
+    expect(await inSync(fake)).toEqual([!isDown, !isDown]);
+  }
+});
