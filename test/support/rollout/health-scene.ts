@@ -3,7 +3,9 @@ import { onTestFinished } from "vitest";
 import { queryCluster } from "../../../src/agent/planning/cluster-queries.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
+import { compileHealth } from "../../../src/core/rollout/health/compile-health.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
+import { findRelated } from "../../../src/core/rollout/pods/related.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
 import { targetOf } from "../cluster/kube-client.ts";
@@ -105,7 +107,12 @@ export async function openScene(): Promise<HealthScene> {
 /** As the agent asks it before it opens a gate. */
 async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> {
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-  const answer = await queryCluster({ ask: "rollout", ref }, { cluster, clock: SYSTEM_CLOCK });
+  const paths = compileHealth([]).versionPaths;
+  const answer = await queryCluster(
+    { ask: "rollout", ref },
+    { cluster, clock: SYSTEM_CLOCK },
+    { paths, cache: { relatedOf: (_, live) => findRelated(live, paths, false) } },
+  );
   const reading = answer.ask === "object" ? answer.reading : undefined;
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
 }
