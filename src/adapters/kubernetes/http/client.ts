@@ -213,7 +213,7 @@ function isBusy({ status, retryAfterMs }: ApiAnswer): boolean {
   return status === 429 || (status === 503 && retryAfterMs !== undefined);
 }
 
-function isClosedConnection(error: unknown): boolean {
+export function isClosedConnection(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   const { cause } = error;
   return (

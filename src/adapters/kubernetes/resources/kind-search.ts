@@ -6,7 +6,7 @@ import type { KindsOf } from "../../../ports/cluster-port.ts";
 import type { AllKinds } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateRefusal } from "../http/api-errors.ts";
-import type { HttpClient } from "../http/client.ts";
+import { type HttpClient, isClosedConnection } from "../http/client.ts";
 import { resourcePath } from "./paths.ts";
 
 /** Lists of metadata alone. */
@@ -84,7 +84,12 @@ async function askKind(
   namespace: string,
 ): Promise<KindAnswer> {
   const path = `${resourcePath(kind, { namespace })}?${query}`;
-  const answer = await client.send({ method: "GET", path, accept: NAMES_ONLY });
+  const request = { method: "GET", path, accept: NAMES_ONLY } as const;
+  // A failure makes the caller repeat the lists of all kinds, so this one is repeated first.
+  const answer = await client.send(request).catch(async (error: unknown) => {
+    if (!isClosedConnection(error)) throw error;
+    return client.send(request);
+  });
   switch (answer.status) {
     case 200:
       return listAt(answer.body, "items").length > 0 ? "some" : "none";
