@@ -1,3 +1,4 @@
+import { memoize } from "../base/memoize.ts";
 import type { Problem } from "../base/problem.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { AgentConfig, StackConfig } from "../config/agent-config.ts";
@@ -105,10 +106,11 @@ function isTenant({ serviceAccount, allow }: StackConfig): boolean {
   );
 }
 
-function readRightsOf({ serviceAccount, allow }: StackConfig): string {
-  return JSON.stringify([
+/** Every pass compares these for each other stack. */
+const readRightsOf = memoize(({ serviceAccount, allow }: StackConfig): string =>
+  JSON.stringify([
     serviceAccount?.namespace,
     serviceAccount?.name,
     allow?.namespaces.toSorted() ?? [],
-  ]);
-}
+  ]),
+);
