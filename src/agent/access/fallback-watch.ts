@@ -1,3 +1,4 @@
+import { put } from "../../core/base/collections.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../core/object/object-id.ts";
 import type {
@@ -170,9 +171,4 @@ export function isForbidden({ kind, code }: FollowingState): boolean {
 
 function placeOf({ namespace, name }: Pick<ObjectId, "namespace" | "name">): string {
   return namespace === "" ? `/${name}` : namespace;
-}
-
-function put<Value>(map: Map<ObjectKey, Value>, key: ObjectKey, value: Value | undefined): void {
-  if (value === undefined) map.delete(key);
-  else map.set(key, value);
 }

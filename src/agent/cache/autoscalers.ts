@@ -1,3 +1,4 @@
+import { uniqueBy } from "../../core/base/collections.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, listAt, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
@@ -32,7 +33,7 @@ export class Autoscalers {
   /** A kind that is not served is looked up again only when there is a sign of KEDA. */
   async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly Selection[]> {
     const selections: Selection[] = [];
-    for (const { group, kind } of new Map(autoscalers.map((each) => [each.kind, each])).values()) {
+    for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
         const served = await this.#cluster.findKind({ group, kind });

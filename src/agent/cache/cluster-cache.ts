@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import { put, toggle } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
+import { haveSameItems } from "../../core/base/memoize.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
 import { isMember } from "../../core/inventory/membership.ts";
@@ -22,7 +24,7 @@ import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
 import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
 import type { Following } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../access/fallback-watch.ts";
-import { put, reuse, toggle } from "../runtime/collections.ts";
+import { reuse } from "../runtime/identity.ts";
 import {
   isMemberSelection,
   type KindAtVersion,
@@ -421,9 +423,9 @@ export class ClusterCache {
     if (
       before?.object === object &&
       before.facts === facts &&
-      isSameList(before.pods, pods) &&
-      isSameList(before.related ?? [], related ?? []) &&
-      isSameList(before.replicaSets, replicaSets)
+      haveSameItems(before.pods, pods) &&
+      haveSameItems(before.related ?? [], related ?? []) &&
+      haveSameItems(before.replicaSets, replicaSets)
     ) {
       return false;
     }
@@ -457,10 +459,6 @@ export class ClusterCache {
       put(this.#edits, key, reuse(this.#edits.get(key), history)),
     ].includes(true);
   }
-}
-
-function isSameList(a: readonly JsonObject[], b: readonly JsonObject[]): boolean {
-  return a.length === b.length && a.every((each, at) => each === b[at]);
 }
 
 function bodyOfRef({ id, apiVersion }: ObjectRef): JsonObject {

@@ -1,3 +1,4 @@
+import { Index, put } from "../../core/base/collections.ts";
 import { compareText } from "../../core/base/text.ts";
 import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import { type JsonObject, objectAt } from "../../core/object/json.ts";
@@ -7,7 +8,6 @@ import type { ObjectKey } from "../../core/object/object-id.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
-import { Index, put } from "../runtime/collections.ts";
 import { podSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 

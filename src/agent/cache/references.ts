@@ -1,3 +1,4 @@
+import { put } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
@@ -5,7 +6,6 @@ import { isLabelled } from "../../core/restart/rules.ts";
 import { explainUnnamed } from "../../core/restart/source-report.ts";
 import { listKey, type SourceReading, type SourceView } from "../../core/restart/source-view.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
-import { put } from "../runtime/collections.ts";
 import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";

@@ -1,9 +1,9 @@
+import { Index } from "../../core/base/collections.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Related } from "../../core/rollout/pods/related.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
-import { Index } from "../runtime/collections.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { uniqueBy } from "../../core/base/collections.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
@@ -107,8 +108,4 @@ function findReferences(
     id: sourceId(source, id.namespace),
     isRequested: choice === "on",
   }));
-}
-
-function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
-  return [...new Map(items.map((each) => [keyOf(each), each])).values()];
 }

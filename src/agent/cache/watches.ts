@@ -1,3 +1,4 @@
+import { Index } from "../../core/base/collections.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import type {
   ClusterPort,
@@ -5,7 +6,6 @@ import type {
   FollowingState,
   Selection,
 } from "../../ports/cluster-port.ts";
-import { Index } from "../runtime/collections.ts";
 import { kindKeyOf, scopeOfKey, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";

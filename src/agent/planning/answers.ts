@@ -1,5 +1,5 @@
+import { put } from "../../core/base/collections.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
-import { put } from "../runtime/collections.ts";
 
 /** Answers that are kept for one object. The oldest is dropped first, and asked for again if needed. */
 const PER_OBJECT_MAX = 4;

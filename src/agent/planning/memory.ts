@@ -1,10 +1,10 @@
+import { put } from "../../core/base/collections.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { ObjectFights } from "../../core/drift/fights/fight.ts";
 import { readFights, renderFights } from "../../core/inventory/fight-text.ts";
 import { EMPTY_PARENT, type StackParent } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { NO_MEMORY, type ObjectMemory } from "../../core/plan/model/look.ts";
-import { put } from "../runtime/collections.ts";
 
 export type FightTexts = Pick<StackParent, "fights" | "restarts">;
 

@@ -1,3 +1,4 @@
+import { put } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { RETRY_KEY } from "../../core/hooks/state.ts";
@@ -12,7 +13,6 @@ import type { Planner } from "../../core/plan/planner.ts";
 import { findHolders } from "../../core/status/waits.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../cache/revision-index.ts";
-import { put } from "../runtime/collections.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";

@@ -1,3 +1,4 @@
+import { put } from "../../core/base/collections.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import {
@@ -12,7 +13,6 @@ import {
 } from "../../core/plan/model/look.ts";
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { Observed } from "../cache/cluster-cache.ts";
-import { put } from "../runtime/collections.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";
 import { Answers } from "./answers.ts";
 import type { QueryAnswer } from "./cluster-queries.ts";

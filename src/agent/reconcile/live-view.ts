@@ -1,4 +1,5 @@
 import { maskCredentials } from "../../core/base/masking.ts";
+import { memoize } from "../../core/base/memoize.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeGraph } from "../../core/graph/document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
@@ -28,7 +29,6 @@ export interface LiveRecord {
 
 export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig[]): LiveRecord {
   const shown = new Map(stacks.map((each) => [each.name, firstView(each)] as const));
-  const described: DescribedEdges = new WeakMap();
   const listeners = new Set<() => void>();
   return {
     view: {
@@ -46,7 +46,7 @@ export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig
       shown.set(name, {
         ...before,
         status: stack.status,
-        edges: edgesOf(stack.source.desired?.graph, described),
+        edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
         ...(outcome && {
           lookedAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
           passes: recordHistory(before.passes, outcome),
@@ -75,16 +75,7 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
   };
 }
 
-type DescribedEdges = WeakMap<Graph, PageStack["edges"]>;
-
-function edgesOf(graph: Graph | undefined, described: DescribedEdges): PageStack["edges"] {
-  if (graph === undefined) return [];
-  const known = described.get(graph);
-  if (known !== undefined) return known;
-  const { edges } = describeGraph(graph);
-  described.set(graph, edges);
-  return edges;
-}
+const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
 
 /** Records that are kept for each stack. */
 const RECORDS_MAX = 50;

@@ -1,11 +1,10 @@
+import { put } from "../../core/base/collections.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired, Sibling } from "../../core/plan/model/look.ts";
+import type { Sibling } from "../../core/plan/model/look.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { LeaderElector } from "../leader/elector.ts";
-import { put } from "../runtime/collections.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -42,16 +41,6 @@ export class StackRegistry {
   readonly #waits = new Map<string, Waits>();
   /** By stack: the progress of each awaited stack at the last requeue. */
   readonly #notified = new Map<string, Map<string, string>>();
-
-  readonly #keys = new WeakMap<Desired, ReadonlySet<ObjectKey>>();
-
-  /** The keys of a revision, computed once for all stacks. */
-  keysOf(desired: Desired): ReadonlySet<ObjectKey> {
-    const keys =
-      this.#keys.get(desired) ?? new Set(desired.manifests.map(({ id }) => objectKey(id)));
-    this.#keys.set(desired, keys);
-    return keys;
-  }
 
   get(name: string): RegisteredStack | undefined {
     return this.#stacks.get(name);

@@ -1,7 +1,8 @@
 import { maySee } from "../../core/access/policy.ts";
 import { ClusterError } from "../../core/base/errors.ts";
-import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
-import type { Sibling } from "../../core/plan/model/look.ts";
+import { memoize } from "../../core/base/memoize.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
+import type { Desired, Sibling } from "../../core/plan/model/look.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
 import type { CheckedOut } from "../source/checkout.ts";
@@ -59,7 +60,7 @@ export class Siblings {
       earlierSets,
       associations: config.associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      keys: isKnown ? this.#registry.keysOf(checkout.desired) : undefined,
+      keys: isKnown ? keysOf(checkout.desired) : undefined,
       ...(open === undefined || !isVisible
         ? { readings: NONE, waiting: NONE }
         : this.#describeLive(name, open)),
@@ -97,6 +98,11 @@ export class Siblings {
     await this.#registry.waitForFirstObservation(name, this.#setup.ports.clock);
   }
 }
+
+const keysOf = memoize(
+  ({ manifests }: Desired): ReadonlySet<ObjectKey> =>
+    new Set(manifests.map(({ id }) => objectKey(id))),
+);
 
 function isAtTip({ source, errors }: RegisteredStack): boolean {
   return source.active?.desired.revision === source.tip && !errors.has("source");

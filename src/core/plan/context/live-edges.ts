@@ -1,9 +1,9 @@
 import { dequal } from "dequal";
+import { uniqueBy } from "../../base/collections.ts";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
-import type { Association } from "../../graph/associations/catalogue.ts";
-import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
@@ -11,8 +11,7 @@ import { isFoundByLabels } from "../../graph/structure/edges.ts";
 import { isPodSetup } from "../../graph/structure/pod-setup.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
-import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
@@ -46,7 +45,7 @@ export function findLiveOnlyEdges(world: World): readonly Edge[] {
     ...findOutsiderEdges(world),
   ].filter((edge) => !edge.informational && !isInGit(edge, world));
   // An object of another stack that this pass has read is found both ways.
-  return [...new Map(found.map((edge) => [edgeKey(edge), edge])).values()];
+  return uniqueBy(found, edgeKey);
 }
 
 function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { toggle } from "../../base/collections.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isQuiet } from "../../drift/fights/fight.ts";
 import { paceRules } from "../../restart/rate-limit.ts";
@@ -6,17 +7,12 @@ import { decideObject } from "../apply/object-decision.ts";
 import type { World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { decideHook } from "../hooks/decision.ts";
-import type { Look } from "../model/look.ts";
-import { isSameMemory } from "../model/look.ts";
-import type { ObjectPlan, Plan } from "../model/plan.ts";
-import { isActive } from "../model/plan.ts";
+import { isSameMemory, type Look } from "../model/look.ts";
+import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
 import { markCase } from "../restart/marks.ts";
-import type { CaseTable } from "./cases.ts";
-import { isSameCase } from "./cases.ts";
-import type { Entries, Entry } from "./entries.ts";
-import { byRank } from "./entries.ts";
-import type { Input } from "./reads.ts";
-import { include, Readers } from "./reads.ts";
+import { type CaseTable, isSameCase } from "./cases.ts";
+import { byRank, type Entries, type Entry } from "./entries.ts";
+import { type Input, Readers } from "./reads.ts";
 import type { Requests, TrackedWorld } from "./tracked-world.ts";
 
 /** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
@@ -124,7 +120,7 @@ export class DecisionTable {
   #classify(entry: Entry, plan: ObjectPlan): void {
     const { look } = this.#world;
     const hasLearned = !isSameMemory(look.memory.get(entry.key), plan.learned);
-    include(this.#active, entry, hasLearned || this.#requests.has(entry) || isActive(plan));
+    toggle(this.#active, entry, hasLearned || this.#requests.has(entry) || isActive(plan));
     // What is learned may contain the current time, and the timer of a hook hides its other timers.
     const isTimed = hasLearned || entry.manifest.hook !== undefined || isRateLimited(plan, look);
     const expiryMs = isTimed ? look.nowMs : findExpiry(plan, look);

@@ -1,3 +1,4 @@
+import { Index } from "../../base/collections.ts";
 import { haveSameItems } from "../../base/memoize.ts";
 
 /** Something that a computation can read: an object key, which stands for all data about that object, a field name or a shared value. */
@@ -36,29 +37,21 @@ export class ReadLog {
   }
 }
 
-const NOBODY: ReadonlySet<never> = new Set();
-
 /** Which readers depend on each input. */
 export class Readers<Reader> {
-  readonly #byInput = new Map<Input, Set<Reader>>();
+  readonly #byInput = new Index<Reader, Input>();
   readonly #inputs = new Map<Reader, readonly Input[]>();
 
   of(input: Input): ReadonlySet<Reader> {
-    return this.#byInput.get(input) ?? NOBODY;
+    return this.#byInput.get(input);
   }
 
   set(reader: Reader, read: readonly Input[]): void {
     const before = this.#inputs.get(reader) ?? [];
     const inputs = read.length === 0 ? read : [...new Set(read)];
     if (haveSameItems(before, inputs)) return;
-    for (const input of before) {
-      const readers = this.#byInput.get(input);
-      readers?.delete(reader);
-      if (readers?.size === 0) this.#byInput.delete(input);
-    }
-    for (const input of inputs) {
-      this.#byInput.set(input, (this.#byInput.get(input) ?? new Set<Reader>()).add(reader));
-    }
+    for (const input of before) this.#byInput.delete(input, reader);
+    for (const input of inputs) this.#byInput.add(input, reader);
     if (inputs.length === 0) this.#inputs.delete(reader);
     else this.#inputs.set(reader, inputs);
   }
@@ -123,10 +116,4 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
 /** The object that a key is about. The key of an answer has several lines, one of which is the object key. */
 export function subjectOf(key: string): string | undefined {
   return key.includes("\n") ? key.split("\n").find((line) => line.includes("/")) : key;
-}
-
-/** Adds an item to a set or removes it. */
-export function include<Item>(set: Set<Item>, item: Item, isMember: boolean): void {
-  if (isMember) set.add(item);
-  else set.delete(item);
 }

@@ -1,5 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
-
 /** Sets an entry, or deletes it for `undefined`. @returns whether the map changed. */
 export function put<Key, Value>(map: Map<Key, Value>, key: Key, value: Value | undefined): boolean {
   if (map.get(key) === value) return false;
@@ -16,25 +14,25 @@ export function toggle<Item>(set: Set<Item>, item: Item, isMember: boolean): boo
   return true;
 }
 
-/** Keeps the earlier of two equal values, so that readers can detect a change by identity. */
-export function reuse<Value>(earlier: Value | undefined, value: Value): Value {
-  return earlier !== undefined && isDeepStrictEqual(earlier, value) ? earlier : value;
+/** One item per key: the last one, at the position of the first. */
+export function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
+  return [...new Map(items.map((each) => [keyOf(each), each])).values()];
 }
 
 /** Sets of items by key. Empty sets are removed. */
-export class Index<Item> {
-  readonly #sets = new Map<string, Set<Item>>();
+export class Index<Item, Key = string> {
+  readonly #sets = new Map<Key, Set<Item>>();
   readonly #empty: ReadonlySet<Item> = new Set();
 
-  get(key: string): ReadonlySet<Item> {
+  get(key: Key): ReadonlySet<Item> {
     return this.#sets.get(key) ?? this.#empty;
   }
 
-  add(key: string, item: Item): void {
+  add(key: Key, item: Item): void {
     this.#sets.set(key, (this.#sets.get(key) ?? new Set<Item>()).add(item));
   }
 
-  delete(key: string, item: Item): void {
+  delete(key: Key, item: Item): void {
     const set = this.#sets.get(key);
     if (set?.delete(item) === true && set.size === 0) this.#sets.delete(key);
   }
