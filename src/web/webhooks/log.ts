@@ -8,7 +8,7 @@ const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
   "no-stack": "webhook ignored: no stack uses its repository; check source.url",
   unsigned: "webhook rejected: it has no signature; set the webhook secret on the forge",
   forged: "webhook rejected: its signature does not match the secret in agent.hooks",
-  "too-large": "webhook rejected: its body is larger than 1 MiB",
+  "too-large": "webhook rejected: its body is larger than 25 MiB",
   cut: "webhook rejected: its body was incomplete or timed out",
   "wrong-path": "webhook rejected: unknown path; send it to /hooks/git",
   "wrong-method": "webhook rejected: /hooks/git only accepts POST",

@@ -1,3 +1,4 @@
+import { createHmac } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { AgentError } from "../../core/base/errors.ts";
 import { maskCredentials } from "../../core/base/masking.ts";
@@ -24,7 +25,10 @@ export interface Hooks {
 }
 
 const PATH = "/hooks/git";
-const BODY_BYTES_MAX = 1024 * 1024;
+/** GitHub sends up to 25 MB. */
+const BODY_BYTES_MAX = 25 * 1024 * 1024;
+/** A longer body is verified but not parsed, so it triggers all stacks. */
+const PARSED_BYTES_MAX = 1024 * 1024;
 /** Each may hold a body. */
 const CONNECTIONS_MAX = 64;
 /** Forges send at once, and wait ten seconds for the answer. */
@@ -72,7 +76,7 @@ const ANSWERS: Readonly<Record<HookOutcome, Answer>> = {
   "no-stack": textAnswer(202, "No stack uses this repository."),
   unsigned: textAnswer(401, "Missing or invalid webhook signature."),
   forged: textAnswer(401, "Missing or invalid webhook signature."),
-  "too-large": textAnswer(413, "The request body is larger than 1 MiB."),
+  "too-large": textAnswer(413, "The request body is larger than 25 MiB."),
   cut: textAnswer(400, "The request body was incomplete or timed out."),
   "wrong-path": textAnswer(404, `Not found. Send webhooks to POST ${PATH}.`),
   "wrong-method": {
@@ -97,9 +101,14 @@ async function hear(request: IncomingMessage, hooks: Hooks): Promise<Heard> {
   if (signatures.length === 0) return { outcome: "unsigned" };
   const secret = await readSecret(hooks);
   if (typeof secret !== "string") return secret;
-  const body = await readBody(request, BODY_BYTES_MAX);
+  const hmac = createHmac("sha256", secret);
+  const body = await readBody(request, {
+    bytesMax: BODY_BYTES_MAX,
+    keptBytesMax: PARSED_BYTES_MAX,
+    onChunk: (chunk) => void hmac.update(chunk),
+  });
   if (typeof body === "string") return { outcome: body };
-  if (!isSigned(signatures, { secret, body })) return { outcome: "forged" };
+  if (!isSigned(signatures, { secret, hmac: hmac.digest() })) return { outcome: "forged" };
   return ring(findNamedRepositories(body.toString("utf8"), contentType), hooks);
 }
 

@@ -1,4 +1,4 @@
-import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 
 /** What a forge sends to show that it knows the secret. */
@@ -41,10 +41,10 @@ export function readHookSignatures(headers: IncomingHttpHeaders): readonly HookS
 /** Whether one of the signatures was made with the secret, compared in a time that tells nothing of it. */
 export function isSigned(
   signatures: readonly HookSignature[],
-  { secret, body }: { readonly secret: string; readonly body: Buffer },
+  { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
 ): boolean {
   const wanted = {
-    hmac: createHmac("sha256", secret).update(body).digest(),
+    hmac,
     token: sha256(Buffer.from(secret, "utf8")),
   };
   return signatures.some(({ kind, digest }) => timingSafeEqual(digest, wanted[kind]));

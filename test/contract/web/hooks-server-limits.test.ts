@@ -10,6 +10,18 @@ beforeEach(async () => {
   bench = await openHookBench();
 });
 
+test.each([
+  { bytes: MIB, named: ["https://git.example/a/b"] },
+  { bytes: MIB + 1, named: [] },
+  { bytes: 25 * MIB, named: [] },
+])("a body of $bytes bytes is verified to its last byte", async ({ bytes, named }) => {
+  const body = '{"repository":{"clone_url":"https://git.example/a/b"}}'.padEnd(bytes);
+  const headers = githubHeaders(HOOK_SECRET, body);
+  const altered = await sendHook(bench.port, { body: `${body.slice(0, -1)}\n`, headers });
+  const intact = await sendHook(bench.port, { body, headers });
+  expect([altered.status, intact.status, bench.rung]).toEqual([401, 202, [named]]);
+});
+
 describe("a request that is no hook", () => {
   test.each([
     ["GET", "/hooks/git", 405, "Method not allowed. Use POST.\n", "wrong-method"],
@@ -34,15 +46,18 @@ describe("a request that is no hook", () => {
     },
   );
 
-  test("a body of 1 MiB and one byte is refused before it is read", async () => {
-    const body = Buffer.alloc(MIB + 1);
+  test("a body of 25 MiB and one byte is refused before it is read", async () => {
+    const body = Buffer.alloc(25 * MIB + 1);
     const headers = githubHeaders(HOOK_SECRET, body);
     const answer = await sendHook(bench.port, { body, headers });
-    expect([answer.status, answer.body]).toEqual([413, "The request body is larger than 1 MiB.\n"]);
+    expect([answer.status, answer.body]).toEqual([
+      413,
+      "The request body is larger than 25 MiB.\n",
+    ]);
     expect([bench.rung, bench.outcomes]).toEqual([[], ["too-large"]]);
   });
 
-  test("a body that never ends is answered after 1 MiB and cut", async () => {
+  test("a body that never ends is answered after 25 MiB and cut", async () => {
     const { socket, heard } = await beginHook("Transfer-Encoding: chunked");
     const chunk = `10000\r\n${"x".repeat(0x1_00_00)}\r\n`;
     let sent = 0;
