@@ -19,6 +19,8 @@ export interface ForgePort {
   /** Where people read a file of a branch, fit for a link in Markdown; `undefined`: the forge does not say where its pages are. */
   findFilePage(file: BranchFile): Promise<string | undefined>;
   setCommitStatus(commit: string, status: CommitStatus): Promise<void>;
+  /** The newest status with this context. */
+  findCommitStatus(commit: string, context: string): Promise<PostedStatus | undefined>;
   /** What the forge takes, in UTF-16 units. Longer texts are refused (`too-large`) and not sent. */
   readonly limits: ForgeLimits;
   close(): Promise<void>;
@@ -69,9 +71,12 @@ export interface PullRequest {
 export interface CommitStatus {
   /** Statuses of one commit with the same context replace each other. */
   readonly context: string;
-  readonly state: "pending" | "success" | "failure";
+  /** `superseded` is `canceled` on GitLab, and `error` elsewhere. */
+  readonly state: "pending" | "success" | "failure" | "superseded";
   readonly description: string;
   readonly url?: string;
   /** Without it, GitLab may add the status to the pipeline of any branch that contains the commit. */
   readonly branch?: string;
 }
+
+export type PostedStatus = Pick<CommitStatus, "state" | "description">;

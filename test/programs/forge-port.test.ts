@@ -165,6 +165,17 @@ describe.each([
     expect(await forge.findFilePage({ branch: HEAD, path })).toBe(page);
   });
 
+  test("the newest commit status of a context is read back in every state", async () => {
+    const { forge, commit } = await setUp();
+    expect(await forge.findCommitStatus(commit, "ours")).toBeUndefined();
+    for (const state of ["pending", "superseded", "failure", "success"] as const) {
+      const status = { state, description: `now ${state}` };
+      await forge.setCommitStatus(commit, { ...status, context: "ours" });
+      await forge.setCommitStatus(commit, { context: "ci", state: "success", description: "" });
+      expect(await forge.findCommitStatus(commit, "ours")).toEqual(status);
+    }
+  });
+
   test("commit statuses: the newest of a context counts, and the same one twice is no fault", async () => {
     const { here, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";

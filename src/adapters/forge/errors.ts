@@ -37,7 +37,7 @@ export function translateForgeRefusal(
     );
   }
   const { code, text } = describe(answer, { ...question, quoted });
-  return new ForgeError(code, `${where}: ${text}`);
+  return new ForgeError(code, `${where}: ${text}`, { httpStatus: status });
 }
 
 function describe(

@@ -3,9 +3,11 @@ import type {
   CommitStatus,
   ForgePort,
   NewPullRequest,
+  PostedStatus,
   PullRequest,
   WantedPullRequest,
 } from "../../ports/forge-port.ts";
+import { readCommitStatus } from "./commit-status.ts";
 import type { ForgeHttp, ForgeQuestion } from "./http.ts";
 import { findFilePages, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import { choosePullRequest, readPullRequest, refuseLongTexts } from "./pull-request.ts";
@@ -29,6 +31,13 @@ const STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
   ["merged", "merged"],
   ["closed", "closed"],
 ]);
+
+const STATUS_NAMES = {
+  pending: "pending",
+  success: "success",
+  failure: "failed",
+  superseded: "canceled",
+};
 
 /** The headers of a request to GitLab; access tokens of users, projects and groups, and those of OAuth. */
 export function gitLabHeaders(token: string): Readonly<Record<string, string>> {
@@ -79,6 +88,7 @@ export function createGitLabForge(
     closePullRequest: async (number) => await closePullRequest(project, number),
     findFilePage: findFilePages({ http, root, field: "web_url", between: "-/blob" }),
     setCommitStatus: async (commit, status) => await setCommitStatus(project, commit, status),
+    findCommitStatus: async (commit, context) => await findStatus(project, commit, context),
     close: async () => await http.close(),
   };
 }
@@ -156,7 +166,7 @@ async function setCommitStatus(
     path: `${root}/statuses/${encodeURIComponent(commit)}`,
     body: {
       name: context,
-      state: state === "failure" ? "failed" : state,
+      state: STATUS_NAMES[state],
       description,
       ...(url === undefined ? {} : { target_url: url }),
       ...(branch === undefined ? {} : { ref: branch }),
@@ -166,30 +176,28 @@ async function setCommitStatus(
   const answer = await http.send(question);
   if (answer.status === 400 && state === "pending") {
     // GitLab has no way from pending to pending: it is what it should be.
-    if (await isPending(http, { root, commit, context, action: question.action })) return;
+    if ((await findStatus({ http, api, root }, commit, context))?.state === "pending") return;
   }
   http.expect(answer, question);
 }
 
-async function isPending(
-  http: ForgeHttp,
-  at: {
-    readonly root: string;
-    readonly commit: string;
-    readonly context: string;
-    readonly action: string;
-  },
-): Promise<boolean> {
-  const query = new URLSearchParams({ name: at.context, per_page: "100" });
-  const path = `${at.root}/repository/commits/${encodeURIComponent(at.commit)}/statuses?${query.toString()}`;
-  for await (const page of readPages(http, { path, action: at.action })) {
-    if (page.some((each) => textAt(each, "name") === at.context && isWaiting(each))) return true;
+async function findStatus(
+  { http, root }: Project,
+  commit: string,
+  context: string,
+): Promise<PostedStatus | undefined> {
+  const query = new URLSearchParams({ name: context, per_page: "100" });
+  const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
+  const found: Json[] = [];
+  for await (const page of readPages(http, {
+    path,
+    action: `read the status of commit ${commit}`,
+  })) {
+    found.push(...page.filter((each) => textAt(each, "name") === context));
   }
-  return false;
-}
-
-function isWaiting(json: Json): boolean {
-  return ["pending", "running"].includes(textAt(json, "status") ?? "");
+  // Each pipeline of the commit may have one.
+  const [newest] = found.toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0));
+  return newest === undefined ? undefined : readCommitStatus(newest);
 }
 
 function parse(json: Json): {

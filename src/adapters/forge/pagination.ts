@@ -1,4 +1,4 @@
-import { isJsonList, type Json, textAt } from "../../core/object/json.ts";
+import { type Json, listAt, textAt } from "../../core/object/json.ts";
 import type { BranchFile } from "../../ports/forge-port.ts";
 import type { ForgeHttp } from "./http.ts";
 
@@ -6,6 +6,8 @@ interface PagedQuestion {
   /** With a query of its own, to which `page` is added. */
   readonly path: string;
   readonly action: string;
+  /** Where the list is, if the response is an object. */
+  readonly field?: string;
 }
 
 /** Far more than any list of open pull requests or labels. */
@@ -17,14 +19,14 @@ export const PULL_REQUESTS_PER_PAGE = 30;
 /** The pages of a list, as long as the forge says that there is more; at most twenty. */
 export async function* readPages(
   http: ForgeHttp,
-  { path, action }: PagedQuestion,
+  { path, action, field }: PagedQuestion,
 ): AsyncGenerator<readonly Json[]> {
   let seen = 0;
   for (let page = 1; page <= PAGES_MAX; page += 1) {
     const question = { method: "GET", path: `${path}&page=${page}`, action } as const;
     const answer = await http.send(question);
     const json = http.expect(answer, question);
-    const items = isJsonList(json) ? json : [];
+    const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
     seen += items.length;
     if (items.length === 0 || !hasMore(answer.headers, seen)) return;

@@ -4,11 +4,13 @@ import type {
   ForgeLimits,
   ForgePort,
   NewPullRequest,
+  PostedStatus,
   PullRequest,
   WantedPullRequest,
 } from "../../ports/forge-port.ts";
+import { readCommitStatus } from "./commit-status.ts";
 import type { ForgeHttp } from "./http.ts";
-import { findFilePages } from "./pagination.ts";
+import { findFilePages, readPages } from "./pagination.ts";
 import { readPullRequest, refuseLongTexts } from "./pull-request.ts";
 
 /** What GitHub and Gitea do not have in common. */
@@ -74,10 +76,16 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
       await http.ask({
         method: "POST",
         path: `${root}/statuses/${encodeURIComponent(commit)}`,
-        body: { context, state, description, ...(url === undefined ? {} : { target_url: url }) },
+        body: {
+          context,
+          state: state === "superseded" ? "error" : state,
+          description,
+          ...(url === undefined ? {} : { target_url: url }),
+        },
         action: `set the status of commit ${commit}`,
       });
     },
+    findCommitStatus: async (commit, context) => await findStatus(dialect, commit, context),
     close: async () => await http.close(),
   };
 }
@@ -87,6 +95,21 @@ async function find(
   wanted: WantedPullRequest,
 ): Promise<PullRequest | undefined> {
   return await findIn(wanted, (json) => readPullRequest(json, parse, api));
+}
+
+/** The combined status lists only the newest one of each context. */
+async function findStatus(
+  { http, root }: ReposDialect,
+  commit: string,
+  context: string,
+): Promise<PostedStatus | undefined> {
+  const path = `${root}/commits/${encodeURIComponent(commit)}/status?per_page=100&limit=50`;
+  const action = `read the status of commit ${commit}`;
+  for await (const page of readPages(http, { path, action, field: "statuses" })) {
+    const found = page.find((each) => textAt(each, "context") === context);
+    if (found !== undefined) return readCommitStatus(found);
+  }
+  return undefined;
 }
 
 async function create(dialect: ReposDialect, request: NewPullRequest): Promise<PullRequest> {

@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from "node:util";
 import { LRUCache } from "lru-cache";
 import { ForgeError } from "../../core/base/errors.ts";
-import { type CommitState, describeCommits } from "../../core/messages/commit-status.ts";
-import type { ForgePort } from "../../ports/forge-port.ts";
+import { shortCommit } from "../../core/base/text.ts";
+import { describeCommits } from "../../core/messages/commit-status.ts";
+import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
@@ -11,26 +11,45 @@ const UPDATE_MS = 10_000;
 
 const RETRY_MS = 60_000;
 
+/** GitHub accepts 1,000 statuses per commit and context. Progress stops here, to leave room for the outcome. */
+const UPDATES_MAX = 100;
+
 /** Commits whose last status is remembered. */
 const COMMITS_MAX = 20;
+
+interface TrackedCommit {
+  readonly commit: string;
+  /** What the forge shows. */
+  posted: PostedStatus | "unknown" | "none";
+  posts: number;
+  /** States that the forge will not accept for this commit. */
+  readonly rejected: Set<PostedStatus["state"]>;
+  updateAtMs: number;
+  retryAtMs: number;
+}
+
+interface Update {
+  readonly tracked: TrackedCommit;
+  readonly wanted: PostedStatus;
+  readonly dueAtMs: number;
+}
 
 /** Posts the progress of a stack's commits to the forge. */
 export class CommitStatusPublisher {
   readonly #context: PublishContext;
   readonly #timer: Timer;
-  readonly #sent = new LRUCache<string, CommitState>({ max: COMMITS_MAX });
+  readonly #commits = new LRUCache<string, TrackedCommit>({ max: COMMITS_MAX });
   #delivery: Promise<void> | undefined;
-  #updateAtMs = 0;
-  #retryAtMs = 0;
+  #rateLimitedUntilMs = 0;
 
   constructor(context: PublishContext) {
     this.#context = context;
     this.#timer = new Timer(context.setup.ports.clock);
   }
 
-  /** Sends what differs from the last status sent. */
+  /** Sends what differs from the status that the forge shows. */
   publish(): void {
-    const { elector, errors, setup, status } = this.#context;
+    const { elector, errors, setup } = this.#context;
     const { clock, offers } = setup.ports;
     // Without the cluster the status is out of date.
     if (
@@ -41,31 +60,24 @@ export class CommitStatusPublisher {
     ) {
       return;
     }
-    const next = describeCommits(status, offers.forge.limits.description).find(
-      (each) => !isDeepStrictEqual(this.#sent.peek(each.commit), each),
-    );
-    if (next === undefined) return;
-    const isUpdate = next.state === "pending" && this.#sent.has(next.commit);
-    const waitMs = Math.max(this.#retryAtMs, isUpdate ? this.#updateAtMs : 0) - clock.now();
     this.#timer.stop();
+    const [next] = this.#findUpdates(offers.forge).toSorted((a, b) => a.dueAtMs - b.dueAtMs);
+    if (next === undefined) return;
+    const waitMs = Math.max(next.dueAtMs, this.#rateLimitedUntilMs) - clock.now();
     if (waitMs > 0) {
-      this.#timer.set(waitMs, () => {
-        // A timer can fire slightly before the clock reaches its time.
-        this.#updateAtMs = 0;
-        this.#retryAtMs = 0;
-        this.publish();
-      });
+      this.#timer.set(waitMs, () => this.publish());
       return;
     }
-    this.#delivery = this.#send(offers.forge, next).finally(() => {
+    this.#delivery = this.#deliver(offers.forge, next).finally(() => {
       this.#delivery = undefined;
       this.publish();
     });
   }
 
-  /** Another leader may have posted other statuses. */
-  restore(): void {
-    this.#sent.clear();
+  /** Another leader may have posted other statuses, and left the revision that it recorded pending. */
+  restore(recorded: string): void {
+    for (const tracked of this.#commits.values()) tracked.posted = "unknown";
+    if (recorded !== "") this.#track(recorded);
   }
 
   /** Waits until everything is sent, has failed or is due later. */
@@ -77,25 +89,84 @@ export class CommitStatusPublisher {
     this.#timer.stop();
   }
 
-  async #send(forge: ForgePort, next: CommitState): Promise<void> {
+  #track(commit: string): void {
+    if (this.#commits.get(commit) !== undefined) return;
+    this.#commits.set(commit, {
+      commit,
+      posted: "unknown",
+      posts: 0,
+      rejected: new Set(),
+      updateAtMs: 0,
+      retryAtMs: 0,
+    });
+  }
+
+  #findUpdates(forge: ForgePort): readonly Update[] {
+    const { status } = this.#context;
+    const current = describeCommits(status, forge.limits.description);
+    for (const { commit } of current) this.#track(commit);
+    const superseded: PostedStatus | undefined =
+      status.revision === ""
+        ? undefined
+        : { state: "superseded", description: `superseded by ${shortCommit(status.revision)}` };
+    return [...this.#commits.values()].toReversed().flatMap((tracked) => {
+      const wanted = current.find(({ commit }) => commit === tracked.commit) ?? superseded;
+      if (wanted === undefined) return [];
+      const dueAtMs = findDueTime(tracked, wanted);
+      return dueAtMs === undefined ? [] : [{ tracked, wanted, dueAtMs }];
+    });
+  }
+
+  /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
+  async #deliver(forge: ForgePort, { tracked, wanted }: Update): Promise<void> {
     const { clusterName, config, ports } = this.#context.setup;
-    const { commit, state, description } = next;
+    const context = `lockstep/${clusterName}/${config.name}`;
+    const { commit, posted } = tracked;
+    const { state, description } = wanted;
     try {
+      if (posted === "unknown") {
+        tracked.posted = (await forge.findCommitStatus(commit, context)) ?? "none";
+        return;
+      }
+      // A request that fails may still have been stored.
+      tracked.posted = "unknown";
       await forge.setCommitStatus(commit, {
-        context: `lockstep/${clusterName}/${config.name}`,
+        context,
         state,
         description,
         branch: config.source.branch,
       });
-      this.#sent.set(commit, next);
-      this.#updateAtMs = ports.clock.now() + UPDATE_MS;
+      tracked.posted = wanted;
+      tracked.posts += 1;
+      tracked.updateAtMs = ports.clock.now() + UPDATE_MS;
     } catch (error) {
       if (!(error instanceof ForgeError)) throw error;
       ports.log.warn(`cannot update the commit status: ${error.message}`, {
         stack: config.name,
         code: error.code,
       });
-      this.#retryAtMs = Math.max(ports.clock.now() + RETRY_MS, error.retryAtMs ?? 0);
+      const isGone = state === "superseded" && error.code === "not-found";
+      if (error.httpStatus === 422 || isGone) tracked.rejected.add(state);
+      else tracked.retryAtMs = ports.clock.now() + RETRY_MS;
+      this.#rateLimitedUntilMs = error.retryAtMs ?? 0;
     }
   }
+}
+
+/** `undefined` if the forge needs no update. */
+function findDueTime(tracked: TrackedCommit, wanted: PostedStatus): number | undefined {
+  const { posted, retryAtMs } = tracked;
+  if (tracked.rejected.has(wanted.state)) return undefined;
+  if (posted === "unknown") return retryAtMs;
+  if (wanted.state === "superseded") {
+    return posted !== "none" && posted.state === "pending" ? retryAtMs : undefined;
+  }
+  if (posted === "none") return retryAtMs;
+  // What happens after a successful rollout, such as a replaced pod, is not the commit's doing.
+  if (posted.state === "success") return undefined;
+  if (posted.state !== wanted.state && wanted.state !== "pending") return retryAtMs;
+  const isSame = posted.state === wanted.state && posted.description === wanted.description;
+  return isSame || tracked.posts >= UPDATES_MAX
+    ? undefined
+    : Math.max(retryAtMs, tracked.updateAtMs);
 }

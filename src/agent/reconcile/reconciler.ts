@@ -237,7 +237,7 @@ export class Reconciler {
     this.planning.restore(status, content);
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
-    this.commitStatuses.restore();
+    this.commitStatuses.restore(content.revision);
     this.#restoredTerm = term;
   }
 

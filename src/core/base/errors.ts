@@ -141,16 +141,22 @@ export class ForgeError extends AgentError {
   readonly retry: Retry;
   /** Epoch milliseconds before which the forge does not want to be asked again. */
   readonly retryAtMs: number | undefined;
+  readonly httpStatus: number | undefined;
 
   constructor(
     code: ForgeErrorCode,
     message: string,
-    why: { readonly cause?: unknown; readonly retryAtMs?: number | undefined } = {},
+    why: {
+      readonly cause?: unknown;
+      readonly retryAtMs?: number | undefined;
+      readonly httpStatus?: number;
+    } = {},
   ) {
     super(message, { cause: why.cause });
     this.code = code;
     this.retry = FORGE_RETRY[code];
     this.retryAtMs = why.retryAtMs;
+    this.httpStatus = why.httpStatus;
   }
 }
 

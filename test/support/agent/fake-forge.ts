@@ -32,6 +32,7 @@ export class FakeForge implements ForgePort, OfferBranchPort {
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
   readonly #source: FakeSource;
+  readonly #newestStatuses = new Map<string, CommitStatus>();
   #commits = 0;
 
   constructor(source: FakeSource) {
@@ -83,7 +84,13 @@ export class FakeForge implements ForgePort, OfferBranchPort {
 
   async setCommitStatus(commit: string, status: CommitStatus): Promise<void> {
     await this.#ask("status");
+    this.#newestStatuses.set(`${commit} ${status.context}`, status);
     this.statuses.push(`${commit.slice(0, 7)} ${status.state} ${status.description}`);
+  }
+
+  async findCommitStatus(commit: string, context: string): Promise<CommitStatus | undefined> {
+    await this.#ask("read status");
+    return this.#newestStatuses.get(`${commit} ${context}`);
   }
 
   /** A person's word, or the forge's own. */

@@ -36,6 +36,12 @@ function answerFor(request: PlayedRequest, repository: PlayedRepository): Played
   if (path === "/pulls") {
     return method === "POST" ? openPull(body, repository) : listPulls(request, repository);
   }
+  const [, combined] = /^\/commits\/([0-9a-f]{40})\/status$/.exec(path) ?? [];
+  if (combined !== undefined) {
+    const all = repository.statuses.filter(({ commit }) => commit === combined).toReversed();
+    const newest = new Map(all.map((each) => [each.context, { ...each }]));
+    return { status: 200, json: { statuses: [...newest.values()] } };
+  }
   const status = /^\/statuses\/([0-9a-f]{40})$/.exec(path);
   if (status !== null) return addStatus(status[1] ?? "", body, repository);
   const [, number, below = ""] = /^\/(?:pulls|issues)\/(\d+)(\/\w+)?$/.exec(path) ?? [];

@@ -1,0 +1,18 @@
+import { type Json, textAt } from "../../core/object/json.ts";
+import type { PostedStatus } from "../../ports/forge-port.ts";
+
+const STATES: ReadonlyMap<string | undefined, PostedStatus["state"]> = new Map([
+  ["pending", "pending"],
+  ["running", "pending"],
+  ["success", "success"],
+  ["failure", "failure"],
+  ["failed", "failure"],
+  ["error", "superseded"],
+  ["canceled", "superseded"],
+]);
+
+/** GitHub calls the field `state`; Gitea and GitLab call it `status`. */
+export function readCommitStatus(json: Json): PostedStatus | undefined {
+  const state = STATES.get(textAt(json, "state") ?? textAt(json, "status"));
+  return state && { state, description: textAt(json, "description") ?? "" };
+}

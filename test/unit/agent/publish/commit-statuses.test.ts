@@ -1,0 +1,123 @@
+import { expect, test } from "vitest";
+import { translateForgeRefusal } from "../../../../src/adapters/forge/errors.ts";
+import { CommitStatusPublisher } from "../../../../src/agent/publish/commit-statuses.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { OFFERING, openOffering, startAnew } from "../../../support/agent/offer-world.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+
+const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };
+
+function open() {
+  const { stack, forge, clock } = openFakeStack({ config: OFFERING });
+  const { setup, elector, errors } = stack;
+  const context = { setup, elector, errors, status: stack.status };
+  let publisher = new CommitStatusPublisher(context);
+  return {
+    forge,
+    states: () => forge.statuses.map((line) => line.split(" ", 2).join(" ")),
+    restart(recorded: string) {
+      publisher.stop();
+      publisher = new CommitStatusPublisher(context);
+      publisher.restore(recorded);
+    },
+    /** Publishes a status, then lets 61 seconds pass. */
+    async show(revision: string, phase: string, more = {}) {
+      const objects = [objectStatus("Deployment.apps/shop/web", { phase })];
+      context.status = stackStatus({
+        revision,
+        tip: revision,
+        objects,
+        inSync: phase === "Ready",
+        ...more,
+      });
+      publisher.publish();
+      await publisher.settle();
+      await clock.pass(61_000);
+      await publisher.settle();
+    },
+    /** Rejects the statuses of commit `a`. */
+    reject(status: number, headers = {}) {
+      const accept = forge.setCommitStatus.bind(forge);
+      const seen = { attempts: 0 };
+      forge.setCommitStatus = async (commit, posted) => {
+        if (commit !== "a") return accept(commit, posted);
+        seen.attempts += 1;
+        throw translateForgeRefusal(
+          { status, headers, said: "" },
+          { api: "", repository: "", action: "", nowMs: clock.now() },
+        );
+      };
+      return seen;
+    },
+  };
+}
+
+test("success is final, also after a restart", async () => {
+  const { show, states, restart } = open();
+  for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"])
+    await show("a", phase);
+  restart("a");
+  await show("a", "Stalled");
+  await show("b", "Ready");
+  expect(states()).toEqual(["a pending", "a success", "b success"]);
+});
+
+test("a commit that keeps flapping leaves room for its outcome", async () => {
+  const { show, states } = open();
+  for (let round = 0; round < 120; round += 1)
+    await show("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
+  await show("a", "Ready");
+  expect(states().slice(99)).toEqual(["a failure", "a success"]);
+});
+
+test.each([
+  { status: 422, isRetried: false },
+  { status: 409, isRetried: true },
+  { status: 500, isRetried: true },
+])("HTTP $status blocks no other commit; retried: $isRetried", async ({ status, isRetried }) => {
+  const { show, states, reject } = open();
+  const seen = reject(status);
+  await show("a", "Ready");
+  await show("a", "Ready", BROKEN_TIP);
+  expect([states(), seen.attempts > 1]).toEqual([["b failure"], isRetried]);
+});
+
+test("a rate limit delays all commits", async () => {
+  const { show, states, reject } = open();
+  reject(429, { "retry-after": "100" });
+  await show("a", "Ready", BROKEN_TIP);
+  expect(states()).toEqual([]);
+  await show("a", "Ready", BROKEN_TIP);
+  expect(states()).toEqual(["b failure"]);
+});
+
+test.each([false, true])(
+  "a superseded commit does not stay pending; restart: %s",
+  async (restarts) => {
+    const { show, states, restart, forge } = open();
+    await show("a", "ApplyingChanges");
+    if (restarts) restart("a");
+    await show("b", "Stalled");
+    await show("a", "Ready");
+    expect(states()).toEqual(["a pending", "a superseded", "b failure", "a success"]);
+    expect(forge.statuses[1]).toContain("superseded by b");
+  },
+);
+
+test.each(["ApplyingChanges", "Stalled"])(
+  "a restart repeats no status of a stack that is %s",
+  async (phase) => {
+    const { show, states, restart } = open();
+    await show("a", phase, BROKEN_TIP);
+    restart("a");
+    await show("a", phase, BROKEN_TIP);
+    expect(states()).toHaveLength(2);
+  },
+);
+
+test("a restarted reconciler posts nothing", async () => {
+  const world = await openOffering();
+  await world.stack.flush();
+  await (await startAnew(world)).stack.flush();
+  expect(world.forge.statuses).toHaveLength(1);
+});
