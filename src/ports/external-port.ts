@@ -1,3 +1,4 @@
+import type { EndpointEntry } from "../core/catalogue/schema/integration.ts";
 import type { ExternalHost } from "../core/config/agent-config.ts";
 import type { JsonObject } from "../core/object/json.ts";
 import type { ExternalAnswer } from "../core/rollout/versions/external.ts";
@@ -9,6 +10,8 @@ export interface ExternalQuestion {
   readonly secret: JsonObject;
   /** The hosts that may be asked. */
   readonly allow: readonly ExternalHost[];
+  /** From the configuration, in addition to the catalogue's. */
+  readonly endpoints?: readonly EndpointEntry[] | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 

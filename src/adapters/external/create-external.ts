@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { type ExternalAnswer, versionPathOf } from "../../core/rollout/versions/external.ts";
+import { type ExternalAnswer, findEndpoint } from "../../core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuestion } from "../../ports/external-port.ts";
 import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./check-address.ts";
 import { fetchVersion, type PinnedAddress } from "./fetch-version.ts";
@@ -41,17 +41,18 @@ export function createExternal(options: ExternalOptions): ExternalPort {
 type Surroundings = ExternalOptions & { readonly signal: AbortSignal };
 
 async function askOnce(
-  { kind, secret, allow }: ExternalQuestion,
+  { kind, secret, allow, endpoints }: ExternalQuestion,
   around: Surroundings,
 ): Promise<ExternalAnswer> {
   const read = readTargetSecret(secret);
   if (!read.ok) return { kind: "unreachable", fault: read.fault };
-  if (versionPathOf(kind) === undefined) return { kind: "unreachable", fault: "unknown-kind" };
+  const endpoint = findEndpoint(kind, endpoints);
+  if (endpoint === undefined) return { kind: "unreachable", fault: "unknown-kind" };
   const { access } = read;
   if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", fault: "not-allowed" };
   const addresses = await unlessAborted(findAddresses(access, around), around.signal);
   if (addresses === undefined) return { kind: "unreachable", fault: "address-refused" };
-  return await fetchVersion({ access, kind, addresses, signal: around.signal });
+  return await fetchVersion({ access, endpoint, addresses, signal: around.signal });
 }
 
 /**

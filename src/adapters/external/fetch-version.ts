@@ -1,11 +1,11 @@
 import type { LookupFunction } from "node:net";
 import { Agent, type Dispatcher } from "undici";
+import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
 import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
 import {
   type ExternalAnswer,
   type ExternalFault,
   readExternalVersion,
-  versionPathOf,
 } from "../../core/rollout/versions/external.ts";
 import type { TargetAccess } from "./read-target-secret.ts";
 
@@ -18,7 +18,7 @@ const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
 
 interface Fetching {
   readonly access: TargetAccess;
-  readonly kind: string;
+  readonly endpoint: EndpointEntry;
   /** The addresses that were checked; the connection goes nowhere else. */
   readonly addresses: readonly PinnedAddress[];
   readonly signal: AbortSignal;
@@ -32,7 +32,7 @@ export interface PinnedAddress {
 /** One GET over a connection of its own, to addresses that were checked; no redirects, no proxy. Throws what undici throws. */
 export async function fetchVersion({
   access,
-  kind,
+  endpoint,
   addresses,
   signal,
 }: Fetching): Promise<ExternalAnswer> {
@@ -49,12 +49,12 @@ export async function fetchVersion({
   try {
     const response = await dispatcher.request({
       origin: url.origin,
-      path: `${url.pathname.replace(/\/+$/, "")}${versionPathOf(kind) ?? "/"}`,
+      path: `${url.pathname.replace(/\/+$/, "")}${endpoint.path}`,
       method: "GET",
       headers: { accept: "application/json", authorization, "user-agent": "lockstep" },
       signal,
     });
-    return await readAnswer(response, kind);
+    return await readAnswer(response, endpoint);
   } finally {
     // Not waited for: what is still on its way is of no interest.
     void dispatcher.destroy();
@@ -71,7 +71,7 @@ function pin(addresses: readonly PinnedAddress[]): LookupFunction {
 
 async function readAnswer(
   { statusCode, body }: Dispatcher.ResponseData,
-  kind: string,
+  endpoint: EndpointEntry,
 ): Promise<ExternalAnswer> {
   if (statusCode !== 200) {
     body.on("error", ignoreCut);
@@ -85,7 +85,7 @@ async function readAnswer(
     if (sizeBytes > ANSWER_BYTES_MAX) return { kind: "unreachable", fault: "too-large" };
     chunks.push(chunk);
   }
-  const version = readExternalVersion(kind, parseJson(Buffer.concat(chunks).toString("utf8")));
+  const version = readExternalVersion(endpoint, parseJson(Buffer.concat(chunks).toString("utf8")));
   return version === undefined
     ? { kind: "unreachable", fault: "no-version" }
     : { kind: "version", version };

@@ -1,14 +1,18 @@
 import { uniqueBy } from "../../core/base/collections.ts";
 import { ClusterError } from "../../core/base/errors.ts";
+import type { AutoscalerEntry } from "../../core/catalogue/schema/integration.ts";
 import { type JsonObject, listAt, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
-import { apiVersionOf, groupOf, kindKey, versionOf } from "../../core/object/object-id.ts";
-import type { Look } from "../../core/plan/model/look.ts";
 import {
-  AUTOSCALERS,
-  autoscalerKindsOf,
-  ELASTIC_AUTOSCALER,
-} from "../../core/released/autoscalers.ts";
+  apiVersionOf,
+  groupOf,
+  kindKey,
+  parseKind,
+  versionOf,
+} from "../../core/object/object-id.ts";
+import type { Look } from "../../core/plan/model/look.ts";
+import { AUTOSCALERS, autoscalerKindsOf } from "../../core/released/autoscalers.ts";
+import { autoscalerEntries } from "../../core/released/scaling-policies.ts";
 import type { KindFacts } from "../../core/rollout/reading.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";
@@ -19,15 +23,18 @@ import type { Watches } from "./watches.ts";
 export class Autoscalers {
   readonly #cluster: ClusterPort;
   readonly #watches: Watches;
-  /** By kind. Empty if the kind is not served. The watch for ECK's autoscalers waits for their CRD, which may be in Git. */
-  readonly #apiVersions = new Map([
-    [ELASTIC_AUTOSCALER.kind, `${ELASTIC_AUTOSCALER.group}/v1alpha1`],
-  ]);
+  /** By kind. Empty if the kind is not served. */
+  readonly #apiVersions = new Map<string, string>();
   #selections: readonly Selection[] = [];
 
-  constructor(cluster: ClusterPort, watches: Watches) {
+  constructor(cluster: ClusterPort, watches: Watches, configured?: readonly AutoscalerEntry[]) {
     this.#cluster = cluster;
     this.#watches = watches;
+    // With a known version, a watch can wait for its CRD, which may be in Git.
+    for (const entry of autoscalerEntries(configured)) {
+      const { group, kind } = parseKind(entry.kind);
+      this.#apiVersions.set(kind, `${group}/${entry.version}`);
+    }
   }
 
   /** A kind that is not served is looked up again only when there is a sign of KEDA. */
@@ -97,6 +104,7 @@ export function indexReplicasPaths(
 export async function listAutoscalers(
   cluster: ClusterPort,
   object: JsonObject,
+  configured?: readonly AutoscalerEntry[],
 ): Promise<Look["autoscalers"]> {
   const id = idOf(object);
   const { namespace } = id;
@@ -105,7 +113,7 @@ export async function listAutoscalers(
     .replicasPath;
   const live: JsonObject[] = [];
   const unlisted = new Map<string, string>();
-  for (const { group, kind } of autoscalerKindsOf(id, object)) {
+  for (const { group, kind } of autoscalerKindsOf(id, object, configured)) {
     try {
       const served = await cluster.findKind({ group, kind });
       if (served === undefined) continue;

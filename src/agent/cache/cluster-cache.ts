@@ -118,7 +118,7 @@ export class ClusterCache {
     this.watches = new Watches(setup.ports, queue);
     this.#ownWatches = new Watches({ ...setup.ports, cluster: setup.ports.ownCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
-    this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches);
+    this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
     this.#references = new References(setup, this.watches);
     this.#related = new RelatedObjects(this.watches);
     this.#digestKeys = new DigestKeys(setup);

@@ -87,7 +87,10 @@ function indexManifests(
     ),
     autoscalers: uniqueBy(
       manifests.flatMap(({ id, body }) =>
-        autoscalerKindsOf(id, body).map((kind) => ({ ...kind, namespace: id.namespace })),
+        autoscalerKindsOf(id, body, rules.autoscalers).map((kind) => ({
+          ...kind,
+          namespace: id.namespace,
+        })),
       ),
       ({ kind, namespace }) => `${kind}/${namespace}`,
     ),

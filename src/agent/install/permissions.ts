@@ -76,7 +76,7 @@ export function permissionsOf(
   const objects = [
     ...desired.manifests.flatMap((each) => [
       ...objectNeeds(each, stack),
-      ...workloadNeeds(each),
+      ...workloadNeeds(each, stack),
       ...grantNeeds(each),
     ]),
     ...references,
@@ -176,8 +176,11 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
   return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
 }
 
-function workloadNeeds({ id, body }: Manifest): readonly Need[] {
-  return [...podNeeds(id, body), ...watchNeeds(id, autoscalerKindsOf(id, body))];
+function workloadNeeds({ id, body }: Manifest, { ownership }: StackConfig): readonly Need[] {
+  return [
+    ...podNeeds(id, body),
+    ...watchNeeds(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
+  ];
 }
 
 function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {

@@ -77,7 +77,7 @@ async function readGit(
 ): Promise<BlameInput["git"]> {
   const { ports, rules } = stack.setup;
   const { applied, revision } = await readApplied(stack, live, manifest);
-  const autoscalers = await listAutoscalers(ports.cluster, live);
+  const autoscalers = await listAutoscalers(ports.cluster, live, rules.autoscalers);
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];

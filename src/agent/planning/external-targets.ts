@@ -124,6 +124,7 @@ export class ExternalTargets {
         kind,
         secret: seen.object,
         allow: config.external.allow,
+        endpoints: config.external.endpoints,
         signal,
       });
       return { answer, secretVersion: resourceVersionOf(seen.object) };

@@ -141,6 +141,8 @@ export function makeSetup(
       ignore: stack.ignore.map(compileIgnoreRule),
       associations: stack.associations,
       ...compileHealth(stack.health),
+      autoscalers: stack.ownership.autoscalers,
+      neverRecreate: stack.apply.neverRecreate,
       fights: stack.fights,
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },

@@ -27,6 +27,7 @@ import { AKS } from "./platforms/aks.ts";
 import { EKS } from "./platforms/eks.ts";
 import { GKE } from "./platforms/gke.ts";
 import { K3S } from "./platforms/k3s.ts";
+import { KUBERNETES } from "./platforms/kubernetes.ts";
 import { OPENSHIFT } from "./platforms/openshift.ts";
 import { RANCHER } from "./platforms/rancher.ts";
 import type { Integration } from "./schema/integration.ts";
@@ -68,6 +69,7 @@ export const CATALOGUE: readonly Integration[] = [
   EKS,
   GKE,
   K3S,
+  KUBERNETES,
   OPENSHIFT,
   RANCHER,
 ];

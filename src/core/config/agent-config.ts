@@ -1,4 +1,9 @@
 import type { Mode } from "../base/mode.ts";
+import type {
+  AutoscalerEntry,
+  EndpointEntry,
+  RecreateEntry,
+} from "../catalogue/schema/integration.ts";
 import type { ReceiverConfig } from "../documents/notification.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
@@ -87,7 +92,10 @@ export interface StackConfig {
   readonly allowSkip: boolean;
   /** Labels that mean the same as `lockstep.dev/skip-reconciliation`. */
   readonly skipLabels: readonly string[];
-  readonly apply: { readonly preflight: boolean };
+  readonly apply: {
+    readonly preflight: boolean;
+    readonly neverRecreate?: readonly RecreateEntry[] | undefined;
+  };
   readonly gates: {
     readonly progressDeadlineMs: number;
     readonly unknownVersion: "hold" | "allow";
@@ -99,6 +107,7 @@ export interface StackConfig {
     readonly allow: readonly ExternalHost[];
     /** Between two questions to the same one. */
     readonly pollMs: number;
+    readonly endpoints?: readonly EndpointEntry[] | undefined;
   };
   readonly prune: {
     readonly isEnabled: boolean;
@@ -112,6 +121,7 @@ export interface StackConfig {
     /** Paths that are otherwise never touched. */
     readonly revert: readonly string[];
     readonly isStrict?: boolean;
+    readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
   };
   readonly ignore: readonly WrittenIgnoreRule[];
   readonly fights: FightRules;

@@ -1,8 +1,9 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import { invariant } from "../base/invariant.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
+import { compileExpression, compilePath } from "../catalogue/schema/entries.ts";
+import { evaluateExpression } from "../expression/evaluation.ts";
+import type { Expression } from "../expression/expression.ts";
 import { type FieldPath, fieldAt, memberPath } from "../expression/field-path.ts";
-import { parseFieldPath } from "../expression/parser.ts";
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../object/json.ts";
 import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../object/live-object.ts";
@@ -19,6 +20,12 @@ export interface VersionPath {
   readonly podLabel?: string | undefined;
   /** The replica count, if it is not `spec.replicas`. */
   readonly replicas?: FieldPath | undefined;
+  /** The counts of what still runs, if they are not `status.replicas`. */
+  readonly runningReplicas?: readonly FieldPath[] | undefined;
+  /** The field of a pod that holds its version, if the image tag does not. */
+  readonly podField?: FieldPath | undefined;
+  /** While this is true the fields cannot be trusted, so the object has no version. */
+  readonly unless?: Expression | undefined;
 }
 
 /** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
@@ -37,10 +44,15 @@ const DEFAULT_PATH: VersionPath = {
 const BUILT_IN: VersionPaths = new Map(
   CATALOGUE.flatMap(({ health = [] }) => health).flatMap(({ kind, version }) => {
     if (version === undefined) return [];
-    const [running, replicas] = [version.running, version.replicas].map((text) =>
-      text === undefined ? undefined : compilePath(text),
+    const [running, replicas, podField] = [version.running, version.replicas, version.podField].map(
+      (text) => (text === undefined ? undefined : compilePath(text)),
     );
-    return [[kind, { ...version, declared: compilePath(version.declared), running, replicas }]];
+    const compiled = {
+      declared: compilePath(version.declared),
+      runningReplicas: version.runningReplicas?.map(compilePath),
+      unless: compileExpression(version.unless),
+    };
+    return [[kind, { ...version, ...compiled, running, replicas, podField }]];
   }),
 );
 const VERSION_LABEL = "app.kubernetes.io/version";
@@ -54,7 +66,8 @@ const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
  */
 export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   if (workloadFamilyOf(body) === undefined) {
-    return textOf(body, versionRuleOf(body, paths).declared);
+    const rule = versionRuleOf(body, paths);
+    return isUnversioned(body, rule) ? undefined : textOf(body, rule.declared);
   }
   const shape = podShapeOf(body);
   const place = shape === undefined ? undefined : findVersionPlace(shape);
@@ -63,8 +76,12 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
 
 /** The version text that a kind without visible pods reports in its status. */
 export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
-  const { running } = versionRuleOf(body, paths);
-  return running && textOf(body, running);
+  const rule = versionRuleOf(body, paths);
+  return isUnversioned(body, rule) ? undefined : rule.running && textOf(body, rule.running);
+}
+
+export function isUnversioned(body: JsonObject, { unless }: VersionPath): boolean {
+  return unless !== undefined && evaluateExpression(unless, body) === "true";
 }
 
 /** Whether only its pods can tell which version a custom resource runs. */
@@ -133,7 +150,7 @@ function containerOf(shape: JsonObject, name: string): Json | undefined {
   return listAt(shape, "spec", "containers").find((each) => textAt(each, "name") === name);
 }
 
-/** A configured entry keeps the catalogue's `podLabel` and `replicas` unless it sets them. */
+/** A configured entry keeps the catalogue's `podLabel` and replica counts unless it sets them. */
 export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
   const kind = kindKey(idOf(body));
   const [own, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
@@ -142,13 +159,8 @@ export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPa
     ...own,
     podLabel: own.podLabel ?? builtIn.podLabel,
     replicas: own.replicas ?? builtIn.replicas,
+    runningReplicas: own.runningReplicas ?? builtIn.runningReplicas,
   };
-}
-
-function compilePath(text: string): FieldPath {
-  const parsed = parseFieldPath(text);
-  invariant(parsed.ok, `the catalogue has the invalid version path ${text}`);
-  return parsed.value;
 }
 
 function textOf(body: JsonObject, path: FieldPath): string | undefined {

@@ -92,7 +92,7 @@ export function findLiveEdges(
 ): readonly Edge[] {
   const catalogue = resolveCatalogue(input.associations);
   const referring = live.filter(({ id }) =>
-    catalogue.get(kindKey(id))?.some(({ gate }) => gate === "lockstep"),
+    catalogue.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
   );
   // Asked at each write: where nothing refers to anything, Git need not be indexed.
   if (referring.length === 0) return [];

@@ -1,5 +1,6 @@
 import { type FieldValue } from "../object/field-values.ts";
 import { isJsonList, isJsonObject, type JsonObject, textAt } from "../object/json.ts";
+import { annotationOf } from "../object/live-object.ts";
 import { type ObjectId } from "../object/object-id.ts";
 
 /** A Secret or ConfigMap that a field of a custom resource names. */
@@ -7,6 +8,14 @@ export interface FieldReference {
   readonly id: ObjectId & { readonly kind: "Secret" | "ConfigMap" };
   /** The field: `spec.customPolicies[0].secretRef`. */
   readonly place: string;
+}
+
+/** One field of an entry of `secrets.references`. */
+interface ReferenceField {
+  readonly field: string;
+  readonly target: string;
+  readonly namespace?: string | undefined;
+  readonly annotation?: string | undefined;
 }
 
 /** Anything else in such a field, for example an inline password or a template, is not a reference. */
@@ -19,19 +28,24 @@ const OBJECT_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
  */
 export function findFieldReferences(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
-  { field, target }: { readonly field: string; readonly target: string },
+  { field, target, namespace: usual = id.namespace }: ReferenceField,
 ): readonly FieldReference[] {
   const kind = target === "ConfigMap" ? "ConfigMap" : "Secret";
   const steps = field.replaceAll("[]", "").split(".");
   return findMatches({ path: "", value: body }, steps).flatMap(({ path, value }) => {
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
     const written = textAt(value, "namespace") ?? "";
-    const namespace = written === "" ? id.namespace : written;
+    const namespace = written === "" ? usual : written;
     const isOfKind = (textAt(value, "kind") ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
       ? [{ id: { group: "", kind, namespace, name }, place: path.slice(1) }]
       : [];
   });
+}
+
+/** Whether a Secret or ConfigMap has the annotation that the entry asks for, if it asks for one. */
+export function acceptsTarget({ annotation }: ReferenceField, target: JsonObject = {}): boolean {
+  return annotation === undefined || annotationOf(target, annotation) !== undefined;
 }
 
 function findMatches(from: FieldValue, steps: readonly string[]): readonly FieldValue[] {

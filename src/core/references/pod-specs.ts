@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, listAt, objectAt } from "../object/json.ts";
+import { isJsonList, isJsonObject, type JsonObject, objectAt } from "../object/json.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
 
 /** By kind key: where custom kinds have a pod template, as the config says it. */
@@ -6,7 +6,7 @@ export type PodTemplates = ReadonlyMap<string, readonly string[]>;
 
 /**
  * The pod specs that an object holds: a Pod's own, those of pod templates where Kubernetes' kinds and most custom
- * ones have them, the `podTemplate` of the Elastic kinds, and where the config says so.
+ * ones have them, a `podTemplate` in any section or list of the spec, and where the config says so.
  */
 export function findPodSpecs(
   object: { readonly id: ObjectId; readonly body: JsonObject },
@@ -32,7 +32,9 @@ function findUsualSpecs({
     ? [objectAt(body, "spec")]
     : [
         ...TEMPLATE_PLACES.map((place) => objectAt(body, "spec", ...place, "spec")),
-        ...listAt(body, "spec", "nodeSets").map((set) => objectAt(set, "podTemplate", "spec")),
+        ...Object.values(objectAt(body, "spec") ?? {})
+          .flatMap((each) => (isJsonList(each) ? each : [each]))
+          .map((part) => objectAt(part, "podTemplate", "spec")),
       ];
 }
 
@@ -40,7 +42,4 @@ const TEMPLATE_PLACES = [
   ["template"],
   ["jobTemplate", "spec", "template"],
   ["podTemplate"],
-  ["deployment", "podTemplate"],
-  ["daemonSet", "podTemplate"],
-  ["statefulSet", "podTemplate"],
 ] as const;

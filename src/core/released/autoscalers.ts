@@ -1,15 +1,23 @@
+import type { AutoscalerEntry } from "../catalogue/schema/integration.ts";
 import {
   isJsonObject,
   type Json,
   type JsonObject,
-  listAt,
   objectAt,
   textAt,
   valueAt,
 } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
-import { groupOf, kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+  parseKind,
+} from "../object/object-id.ts";
+import { autoscalerEntries, readPolicies, type ScalingPolicies } from "./scaling-policies.ts";
 
 /**
  * Kinds that set `replicas` of other objects. KEDA makes an autoscaler of its own for each ScaledObject, but scales from
@@ -24,16 +32,8 @@ export const AUTOSCALERS = {
   keda: { group: "keda.sh", kind: "ScaledObject" },
 } as const;
 
-export const ELASTIC_AUTOSCALER = {
-  group: "autoscaling.k8s.elastic.co",
-  kind: "ElasticsearchAutoscaler",
-};
-
-/** The only kind that an ElasticsearchAutoscaler scales. */
-const ELASTICSEARCH = { group: "elasticsearch.k8s.elastic.co", kind: "Elasticsearch" };
-
-/** An autoscaler that uses the scale subresource, or one with policies for node sets. */
-export type Scaler = ObjectKey | { readonly key: ObjectKey; readonly policies: readonly Json[] };
+/** An autoscaler that uses the scale subresource, or one with policies. */
+export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
 /** Workloads that have replicas whether or not Git sets them. */
 const SCALED_KINDS: ReadonlySet<string> = new Set([
@@ -46,39 +46,55 @@ const SCALED_KINDS: ReadonlySet<string> = new Set([
 export function autoscalerKindsOf(
   id: ObjectId,
   body: JsonObject,
+  configured?: readonly AutoscalerEntry[],
 ): readonly Pick<ObjectId, "group" | "kind">[] {
   if (id.namespace === "") return [];
-  if (kindKey(id) === kindKey(ELASTICSEARCH)) return [ELASTIC_AUTOSCALER];
+  const own = autoscalerEntries(configured)
+    .filter(({ target }) => target === kindKey(id))
+    .map(({ kind }) => parseKind(kind));
   const size = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
-  return SCALED_KINDS.has(kindKey(id)) || hasNumber(size) ? Object.values(AUTOSCALERS) : [];
+  return SCALED_KINDS.has(kindKey(id)) || hasNumber(size)
+    ? [...own, ...Object.values(AUTOSCALERS)]
+    : own;
 }
 
 function hasNumber(value: Json | undefined): boolean {
   return isJsonObject(value) ? Object.values(value).some(hasNumber) : typeof value === "number";
 }
 
-/** Whether an object is one of these kinds. */
-export function isAutoscaler({ group, kind }: Pick<ObjectId, "group" | "kind">): boolean {
-  return GROUPS.get(kind) === group;
+export function isAutoscaler(id: ObjectId, configured?: readonly AutoscalerEntry[]): boolean {
+  return usesScale(id) || autoscalerEntries(configured).some(({ kind }) => kind === kindKey(id));
 }
 
-const GROUPS: ReadonlyMap<string, string> = new Map(
-  [...Object.values(AUTOSCALERS), ELASTIC_AUTOSCALER].map(({ kind, group }) => [kind, group]),
-);
+const SCALE_USERS = Object.values(AUTOSCALERS);
+
+function usesScale(id: ObjectId): boolean {
+  return SCALE_USERS.some(({ group, kind }) => kind === id.kind && group === id.group);
+}
 
 /** Which autoscalers set the replicas of an object, by the key of the object; what is no autoscaler is passed over. */
 export function indexAutoscalers(
   bodies: Iterable<JsonObject>,
+  configured?: readonly AutoscalerEntry[],
 ): ReadonlyMap<ObjectKey, readonly Scaler[]> {
   const index = new Map<ObjectKey, readonly Scaler[]>();
-  for (const body of bodies) {
-    const target = findScaleTarget(body);
-    if (target === undefined) continue;
-    const key = objectKey(idOf(body));
-    const isElastic = idOf(body).kind === ELASTIC_AUTOSCALER.kind;
-    const holder = isElastic ? { key, policies: listAt(body, "spec", "policies") } : key;
+  function add(target: ObjectKey, scaler: Scaler): void {
     const known = index.get(target) ?? [];
-    if (!known.includes(holder)) index.set(target, [...known, holder]);
+    if (!known.includes(scaler)) index.set(target, [...known, scaler]);
+  }
+  for (const body of bodies) {
+    const id = idOf(body);
+    const scaled = findScaleTarget(body);
+    if (scaled !== undefined) add(scaled, objectKey(id));
+    for (const entry of autoscalerEntries(configured).filter(({ kind }) => kind === kindKey(id))) {
+      const policies = readPolicies(body, entry);
+      const target = {
+        ...parseKind(entry.target),
+        namespace: id.namespace,
+        name: policies.targetName,
+      };
+      add(objectKey(target), { ...policies, key: objectKey(id) });
+    }
   }
   return index;
 }
@@ -86,11 +102,7 @@ export function indexAutoscalers(
 /** A ScaledObject may leave out what a Deployment is: `apps/v1` and the kind. */
 function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   const id = idOf(body);
-  if (!isAutoscaler(id)) return undefined;
-  if (id.kind === ELASTIC_AUTOSCALER.kind) {
-    const cluster = textAt(body, "spec", "elasticsearchRef", "name") ?? "";
-    return objectKey({ ...ELASTICSEARCH, namespace: id.namespace, name: cluster });
-  }
+  if (!usesScale(id)) return undefined;
   const target = objectAt(body, "spec", "scaleTargetRef");
   const name = textAt(target, "name");
   const isKeda = id.kind === AUTOSCALERS.keda.kind;

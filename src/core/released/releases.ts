@@ -19,9 +19,9 @@ import { matchesManager } from "../ownership/rules/field-managers.ts";
 import type { Scaler } from "./autoscalers.ts";
 import { findInjectedPaths } from "./ca-injection.ts";
 import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";
-import { findGovernedPaths } from "./node-sets.ts";
 import { findFilledPlaceholders } from "./placeholders.ts";
 import type { ReleasedPath } from "./released-path.ts";
+import { findGovernedPaths } from "./scaling-policies.ts";
 
 /** What decides which paths are released. */
 export interface ReleaseGrounds {
@@ -131,7 +131,7 @@ function findScaled(
   return scalers.flatMap((scaler): readonly ReleasedPath[] =>
     typeof scaler === "string"
       ? [{ ...replicas, holder: scaler }]
-      : findGovernedPaths(scaler.policies, [body, live]).map((path) => ({
+      : findGovernedPaths(scaler, [body, live]).map((path) => ({
           kind: "copied",
           path,
           by: "controller",

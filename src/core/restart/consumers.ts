@@ -5,7 +5,7 @@ import { type Association } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import type { Sighting } from "../object/sighting.ts";
-import { findFieldReferences } from "../references/field-references.ts";
+import { acceptsTarget, findFieldReferences } from "../references/field-references.ts";
 import { findPodSpecs } from "../references/pod-specs.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
 import { sourceFieldsOf } from "./operator-sources.ts";
@@ -27,7 +27,8 @@ export function describeConsumers(
   manifests: readonly Manifest[],
   grounds: ConsumerGrounds,
 ): readonly Consumer[] {
-  const { associations = [] } = grounds;
+  const { associations = [], sighting } = grounds;
+  const live = sighting.kind === "present" ? sighting.object : undefined;
   return manifests.flatMap((manifest) => {
     const specs =
       manifest.id.namespace === source.namespace
@@ -38,6 +39,7 @@ export function describeConsumers(
       .filter(({ kind, name }) => kind === source.kind && name === source.name);
     const fields = sourceFieldsOf(manifest.id, associations);
     const named = fields
+      .filter((entry) => acceptsTarget(entry, live))
       .flatMap((entry) => findFieldReferences(manifest, entry))
       .filter(({ id }) => objectKey(id) === objectKey(source));
     const places = [...new Set([...references, ...named].map(({ place }) => place))];

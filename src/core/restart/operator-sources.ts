@@ -10,7 +10,7 @@ export function sourceFieldsOf(
   id: ObjectId,
   associations: readonly Association[],
 ): readonly Association[] {
-  const entries = resolveCatalogue(associations).get(kindKey(id)) ?? [];
+  const entries = resolveCatalogue(associations).get(kindKey(id));
   return entries.filter(({ selector }) => selector === "source");
 }
 
@@ -18,7 +18,7 @@ export function sourceFieldsOf(
 export const findOperatorSources = memoize(
   (manifest: Manifest, associations: readonly Association[]): readonly UsedSource[] => {
     const found = sourceFieldsOf(manifest.id, associations)
-      .filter(({ uidLabel }) => uidLabel !== false)
+      .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
       .flatMap((entry) => findFieldReferences(manifest, entry))
       .filter(({ id }) => id.namespace === manifest.id.namespace);
     return [...new Map(found.map(({ id }) => [objectKey(id), id])).values()]

@@ -1,13 +1,12 @@
-import { invariant } from "../base/invariant.ts";
 import { memoize } from "../base/memoize.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
+import { compileExpression, kindPatternsOf } from "../catalogue/schema/entries.ts";
 import type { HealthEntry } from "../catalogue/schema/integration.ts";
 import type { Expression } from "../expression/expression.ts";
-import { parseExpression } from "../expression/parser.ts";
 import type { JsonObject } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
 import { idOf } from "../object/live-object.ts";
-import { kindKey, parseKind } from "../object/object-id.ts";
+import { kindKey } from "../object/object-id.ts";
 
 /** What the configuration or the catalogue says about the health of one kind. */
 export interface HealthRule {
@@ -39,17 +38,8 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
   return {
     size: index.size,
     get: (key) =>
-      index.get(key) ?? index.get(patternsOf(key).find((each) => index.has(each)) ?? ""),
+      index.get(key) ?? index.get(kindPatternsOf(key).find((each) => index.has(each)) ?? ""),
   };
-}
-
-function patternsOf(key: string): readonly string[] {
-  const { kind, group } = parseKind(key);
-  const domains = group.split(".").map((_, index, labels) => labels.slice(index).join("."));
-  return [
-    ...domains.map((domain) => `${kind}.*.${domain}`),
-    ...domains.map((domain) => `*.${domain}`),
-  ];
 }
 
 const ENTRIES = indexByKind(CATALOGUE.flatMap(({ health = [] }) => health));
@@ -62,16 +52,9 @@ export function findCatalogueRule(object: JsonObject): HealthRule | undefined {
 /** Entries are parsed on first use, which keeps the catalogue out of the start-up time. */
 const compileEntry = memoize(
   (entry: HealthEntry): HealthRule => ({
-    ready: compile(entry.ready),
-    progressing: compile(entry.progressing),
-    failed: compile(entry.failed),
+    ready: compileExpression(entry.ready),
+    progressing: compileExpression(entry.progressing),
+    failed: compileExpression(entry.failed),
     observedGeneration: entry.observedGeneration,
   }),
 );
-
-function compile(text: string | undefined): Expression | undefined {
-  if (text === undefined) return undefined;
-  const parsed = parseExpression(text);
-  invariant(parsed.ok, `the catalogue has an invalid expression: ${text}`);
-  return parsed.value;
-}

@@ -24,7 +24,12 @@ const APPLICATIONS = [
   LOGSTASH,
 ];
 
-const VERSION = { declared: "spec.version", running: "status.version", replicas: "spec.count" };
+const VERSION = {
+  declared: "spec.version",
+  running: "status.version",
+  replicas: "spec.count",
+  runningReplicas: ["status.availableNodes", "status.count"],
+};
 
 const ES_REF = {
   field: "spec.elasticsearchRef",
@@ -47,11 +52,21 @@ const POLICY = {
   informational: true,
 } as const;
 
+/** Newer operators write the node set's `resources`, older ones those of its container. */
+const RESOURCES = ["/resources", "/podTemplate/spec/containers/[name=elasticsearch]/resources"];
+
+/** The operator adds the default claim if Git has none. */
+const CLAIMS = ["*", "[name=elasticsearch-data]"];
+
+const ENDPOINT = { version: "version.number", serverless: `version.build_flavor == "serverless"` };
+
 export const ECK: Integration = {
   name: "Elastic Cloud on Kubernetes",
   sources: [
     "https://github.com/elastic/cloud-on-k8s/tree/HEAD/pkg/apis",
     "https://github.com/elastic/cloud-on-k8s/tree/HEAD/config/crds/v1",
+    "https://github.com/elastic/cloud-on-k8s/tree/HEAD/pkg/controller/association/controller",
+    "https://github.com/elastic/cloud-on-k8s/blob/HEAD/pkg/controller/autoscaling/elasticsearch/reconcile.go",
   ],
   health: [
     ...APPLICATIONS.map((kind) => ({
@@ -157,7 +172,49 @@ export const ECK: Integration = {
       { kinds: [AUTO_OPS_POLICY], secrets: ["spec.autoOpsRef", "spec.configRef"] },
     ],
   },
+  apply: {
+    neverRecreate: [
+      {
+        kind: ELASTICSEARCH,
+        unless: `spec.volumeClaimDeletePolicy == "DeleteOnScaledownOnly"`,
+        reason:
+          "its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)",
+      },
+    ],
+  },
+  external: {
+    endpoints: [
+      { kind: ELASTICSEARCH, path: "/", ...ENDPOINT },
+      { kind: KIBANA, path: "/api/status", ...ENDPOINT },
+      { kind: ENTERPRISE_SEARCH, path: "/api/ent/v1/internal/version", version: "number" },
+      { kind: AGENT, path: "/api/status", version: "version.number" },
+    ],
+  },
   ownership: {
+    autoscalers: [
+      {
+        kind: AUTOSCALER,
+        version: "v1alpha1",
+        target: ELASTICSEARCH,
+        targetName: "spec.elasticsearchRef.name",
+        policies: "spec.policies",
+        items: "spec.nodeSets",
+        match: { policy: "roles", item: [`config["node.roles"]`, "config.node.roles"] },
+        fields: [
+          { paths: ["/count"] },
+          ...["cpu", "memory"].map((name) => ({
+            when: `exists(resources.${name})`,
+            paths: RESOURCES.map((path) => `${path}/*/${name}`),
+          })),
+          {
+            when: "exists(resources.storage)",
+            paths: CLAIMS.map(
+              (claim) => `/volumeClaimTemplates/${claim}/spec/resources/requests/storage`,
+            ),
+          },
+        ],
+      },
+    ],
     allow: [
       {
         manager: "elastic-operator",

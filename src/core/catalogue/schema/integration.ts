@@ -9,7 +9,12 @@ export interface Integration {
   readonly health?: readonly HealthEntry[];
   readonly associations?: readonly AssociationEntry[];
   readonly secrets?: { readonly references: readonly ReferenceEntry[] };
-  readonly ownership?: { readonly allow: readonly AllowEntry[] };
+  readonly ownership?: {
+    readonly allow: readonly AllowEntry[];
+    readonly autoscalers?: readonly AutoscalerEntry[];
+  };
+  readonly apply?: { readonly neverRecreate: readonly RecreateEntry[] };
+  readonly external?: { readonly endpoints: readonly EndpointEntry[] };
 }
 
 /** An entry of `stacks[].health`. */
@@ -25,7 +30,10 @@ export interface HealthEntry {
     readonly running?: string;
     readonly container?: string;
     readonly podLabel?: string;
+    readonly podField?: string;
     readonly replicas?: string;
+    readonly runningReplicas?: readonly string[];
+    readonly unless?: string;
   };
 }
 
@@ -61,6 +69,10 @@ export interface ReferenceEntry {
   /** Patterns of the fields that name a Secret. */
   readonly secrets?: readonly string[];
   readonly configMaps?: readonly string[];
+  /** For references without a namespace, if it is not the resource's own. */
+  readonly namespace?: string | undefined;
+  /** Limits the entry to Secrets and ConfigMaps that have this annotation. */
+  readonly annotation?: string | undefined;
   /** False where the operator copies labels to its pod templates, so that a new label would restart the pods. */
   readonly uidLabel?: boolean;
   readonly enabled?: boolean;
@@ -76,4 +88,44 @@ interface AllowEntry {
   readonly addsOnly?: boolean;
   readonly annotation?: string;
   readonly reason: string;
+}
+
+/** An entry of `stacks[].ownership.autoscalers`: a kind that scales its target without the scale subresource. */
+export interface AutoscalerEntry {
+  readonly kind: string;
+  /** The API version to watch, without the group. */
+  readonly version: string;
+  readonly target: string;
+  /** The autoscaler's field that names the target. */
+  readonly targetName: string;
+  /** The autoscaler's list of policies. Without it, the autoscaler itself is the only policy. */
+  readonly policies?: string | undefined;
+  /** The target's list of named items that are scaled. Without it, the target itself is the only item. */
+  readonly items?: string | undefined;
+  /** A policy governs the items that have the same set of values. The first item field that is set counts. */
+  readonly match?: { readonly policy: string; readonly item: readonly string[] } | undefined;
+  /** Paths from the item, and an expression about the policy. */
+  readonly fields: readonly {
+    readonly paths: readonly string[];
+    readonly when?: string | undefined;
+  }[];
+}
+
+/** An entry of `stacks[].apply.neverRecreate`. */
+export interface RecreateEntry {
+  readonly kind: string;
+  /** An expression about the live object. */
+  readonly unless?: string | undefined;
+  readonly reason: string;
+}
+
+/** An entry of `stacks[].external.endpoints`. */
+export interface EndpointEntry {
+  readonly kind: string;
+  /** Appended to the URL in the Secret. */
+  readonly path: string;
+  /** The field of the JSON response that holds the version. */
+  readonly version: string;
+  /** An expression about the response: the target is always up to date, and its version means nothing. */
+  readonly serverless?: string | undefined;
 }

@@ -110,7 +110,11 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       failed: entry.failed,
       version: entry.version,
     })),
-    external: { allow: written.external.allow, pollMs: written.external.poll },
+    external: {
+      allow: written.external.allow,
+      pollMs: written.external.poll,
+      endpoints: written.external.endpoints,
+    },
     prune: {
       isEnabled: written.prune.enabled,
       objectsMax: written.prune.limit.objects,
@@ -120,6 +124,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     ownership: {
       allow: written.ownership.allow.map((rule) => ({ ...rule, operation: rule.operation })),
       revert: written.ownership.revert,
+      autoscalers: written.ownership.autoscalers,
       ...(written.ownership.strict && { isStrict: true }),
     },
     ignore: written.ignore.map(normaliseIgnore),

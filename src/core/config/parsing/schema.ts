@@ -22,6 +22,7 @@ import { checkSchedule } from "../values/schedule.ts";
 import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
 import { CHECK_TEXT, checkDuration, checkFieldPattern } from "../values/text.ts";
 import { section, text, wholeNumber } from "./fields.ts";
+import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
 import { allowConfig, serviceAccountConfig } from "./tenant.ts";
@@ -103,7 +104,7 @@ const source = section({
 });
 
 const association = section({
-  kind,
+  kind: text(CHECK_TEXT.kindPattern),
   field: text(CHECK_TEXT.field),
   target: kind,
   gate: text(CHECK_TEXT.gate).default("lockstep"),
@@ -114,6 +115,10 @@ const association = section({
   unknownVersion,
   trust: z.enum(["status", "pods"]).default("status"),
   enabled: z.boolean().default(true),
+}).refine((entry) => !entry.enabled || entry.gate !== "lockstep" || !entry.kind.includes("*"), {
+  // A downgrade lists the dependents of a lockstep gate, kind by kind.
+  message: "has a kind pattern and the gate lockstep",
+  params: { expected: "another gate, or one entry for each kind" },
 });
 
 const health = section({
@@ -127,7 +132,10 @@ const health = section({
     running: text(checkFieldPath).optional(),
     container: plain.optional(),
     podLabel: text(CHECK_TEXT.skipLabel).optional(),
+    podField: text(checkFieldPath).optional(),
     replicas: text(checkFieldPath).optional(),
+    runningReplicas: z.array(text(checkFieldPath)).optional(),
+    unless: text(checkExpression).optional(),
   }).optional(),
 });
 
@@ -145,6 +153,7 @@ const ownership = section({
       }),
     )
     .default([]),
+  autoscalers: z.array(autoscalerConfig).optional(),
   revert: z.array(pathPattern).default([]),
   strict: z.boolean().default(false),
 });
@@ -167,6 +176,7 @@ const prune = section({
 });
 
 const external = section({
+  endpoints: z.array(endpointConfig).optional(),
   allow: z.array(text(CHECK_TEXT.externalHost)).default([]),
   poll: text(checkDuration({ minMs: 1000, maxMs: HOUR_MS, words: "from 1s to 1h" })).default(
     30_000,
@@ -192,9 +202,11 @@ const secrets = section({
   references: z
     .array(
       section({
-        kinds: z.array(kind),
+        kinds: z.array(text(CHECK_TEXT.kindPattern)),
         secrets: z.array(text(checkFieldPattern)).default([]),
         configMaps: z.array(text(checkFieldPattern)).default([]),
+        namespace: label.optional(),
+        annotation: plain.optional(),
         uidLabel: z.boolean().default(true),
         enabled: z.boolean().default(true),
       }),
@@ -255,7 +267,10 @@ const stack = section({
   schedule: text(checkSchedule).default("*/1 * * * *"),
   mode: mode.default("enforce"),
   modes: z.array(section({ kind, mode })).default([]),
-  apply: section({ preflight: z.boolean().default(true) }).prefault({}),
+  apply: section({
+    preflight: z.boolean().default(true),
+    neverRecreate: z.array(recreateConfig).optional(),
+  }).prefault({}),
   gates: section({
     progressDeadline: text(
       checkDuration({ minMs: 1000, maxMs: 168 * HOUR_MS, words: "from 1s to 168h" }),

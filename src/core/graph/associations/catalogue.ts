@@ -1,6 +1,7 @@
 import { groupBy } from "../../base/group-by.ts";
 import { memoize } from "../../base/memoize.ts";
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { kindPatternsOf } from "../../catalogue/schema/entries.ts";
 import { type AssociationEntry, type ReferenceEntry } from "../../catalogue/schema/integration.ts";
 import { parseKind } from "../../object/object-id.ts";
 
@@ -8,8 +9,8 @@ import { parseKind } from "../../object/object-id.ts";
 export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 
 /** A field that refers to another object, from the catalogue or the configuration. */
-export interface Association {
-  /** Kind key of the dependent: `Kibana.kibana.k8s.elastic.co`. */
+export interface Association extends Pick<ReferenceEntry, "namespace" | "annotation"> {
+  /** Kind key or pattern of the dependent: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
   /** Path of the reference with `[]` after lists: `spec.remoteClusters[].elasticsearchRef`. */
   readonly field: string;
@@ -35,7 +36,12 @@ export interface CatalogueEntry extends Association {
 }
 
 /** The active associations, by kind key of the dependent. */
-export type Catalogue = ReadonlyMap<string, readonly CatalogueEntry[]>;
+export interface Catalogue {
+  /** The dependents' kinds and patterns. */
+  readonly kinds: readonly string[];
+  get(kind: string): readonly CatalogueEntry[];
+  has(kind: string): boolean;
+}
 
 const DEFAULTS = {
   gate: "lockstep",
@@ -58,9 +64,31 @@ function makeCatalogue(configured: readonly Association[]): Catalogue {
     ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
     ...(secrets?.references ?? []).flatMap(expandReference),
   ]);
+  const known = groupBy(builtIn, ({ kind }) => kind);
+  const own = groupBy(configured, ({ kind }) => kind);
+  const resolved = new Map<string, readonly CatalogueEntry[]>();
+  function get(kind: string): readonly CatalogueEntry[] {
+    const entries = resolved.get(kind) ?? merge(entriesFor(kind, known), entriesFor(kind, own));
+    resolved.set(kind, entries);
+    return entries;
+  }
+  return { kinds: [...known.keys(), ...own.keys()], get, has: (kind) => get(kind).length > 0 };
+}
+
+function entriesFor<Entry>(
+  kind: string,
+  index: ReadonlyMap<string, readonly Entry[]>,
+): readonly Entry[] {
+  return [kind, ...kindPatternsOf(kind)].flatMap((key) => index.get(key) ?? []);
+}
+
+function merge(
+  builtIn: readonly CatalogueEntry[],
+  configured: readonly Association[],
+): readonly CatalogueEntry[] {
   const selectors = new Map(builtIn.map((entry) => [placeOf(entry), entry.selector]));
   const replaced = new Set(configured.map(placeOf));
-  const entries = [
+  return [
     ...builtIn.filter((entry) => !replaced.has(placeOf(entry))),
     ...configured
       .filter((entry) => entry.enabled)
@@ -69,11 +97,10 @@ function makeCatalogue(configured: readonly Association[]): Catalogue {
         selector: entry.selector ?? selectors.get(placeOf(entry)) ?? "any",
       })),
   ];
-  return groupBy(entries, ({ kind }) => kind);
 }
 
-function placeOf({ kind, field, selector }: Association): string {
-  return `${selector === "source" ? "source" : "association"} ${kind} ${field}`;
+function placeOf({ field, selector }: Association): string {
+  return `${selector === "source" ? "source" : "association"} ${field}`;
 }
 
 /** An entry of `secrets.references` as one association for each kind and field. */
@@ -84,6 +111,8 @@ export function expandReference(entry: ReferenceEntry): readonly CatalogueEntry[
     gate: "exists",
     selector: "source",
     optional: true,
+    namespace: entry.namespace,
+    annotation: entry.annotation,
     uidLabel,
     enabled,
   } as const;
@@ -98,8 +127,9 @@ export function findDependentKinds(
   target: string,
   associations: readonly Association[],
 ): readonly string[] {
-  const kinds = [...resolveCatalogue(associations).values()]
-    .flat()
+  const catalogue = resolveCatalogue(associations);
+  const kinds = catalogue.kinds
+    .flatMap((kind) => catalogue.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
     .map(({ kind }) => kind);
   return [...new Set(kinds)].toSorted();

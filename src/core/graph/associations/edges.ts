@@ -4,7 +4,7 @@ import { type FieldValue, findFieldValues } from "../../object/field-values.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../object/json.ts";
 import { isSelected, selectByLabels } from "../../object/label-index.ts";
 import { groupOf, kindKey, type ObjectId, objectKey, parseKind } from "../../object/object-id.ts";
-import { findFieldReferences } from "../../references/field-references.ts";
+import { acceptsTarget, findFieldReferences } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
@@ -24,7 +24,7 @@ export function findAssociationEdges(
   catalogue: Catalogue,
   set: ObjectSet,
 ): FoundEdges {
-  const entries = catalogue.get(kindKey(object.id)) ?? [];
+  const entries = catalogue.get(kindKey(object.id));
   const found = entries.map((entry): FoundInField => {
     const read = readEntry({ object, entry, entries, set });
     if (entry.optional !== true) return read;
@@ -57,17 +57,19 @@ interface FoundInField {
 }
 
 function readEntry(place: Omit<Field, "value">): FoundInField {
-  const { object, entry } = place;
+  const { object, entry, set } = place;
   const { selector } = entry;
   if (selector === "source") {
-    const edges = findFieldReferences(object, entry).map(({ id }) =>
-      makeEdge({
-        dependent: object.id,
-        target: id,
-        gate: { kind: "exists" },
-        origin: `structure:${id.kind}`,
-      }),
-    );
+    const edges = findFieldReferences(object, entry)
+      .filter(({ id }) => acceptsTarget(entry, set.byKey.get(objectKey(id))?.body))
+      .map(({ id }) =>
+        makeEdge({
+          dependent: object.id,
+          target: id,
+          gate: { kind: "exists" },
+          origin: `structure:${id.kind}`,
+        }),
+      );
     return { edges, faults: [] };
   }
   const { values, misfits } = findFieldValues(object.body, entry.field);

@@ -109,10 +109,11 @@ interface WriteQuestion {
 
 function decideWrite(question: WriteQuestion, world: World): Decision {
   const { item, write } = question;
-  const isRecreatable = mayRecreate(item, write);
+  const isRecreatable = mayRecreate(item, write, world.look.rules);
   const waiting = findBackOff(item, write, world);
   if (waiting !== undefined && !(isRecreatable && isWayToRecreation(waiting))) {
-    const refusal = question.before.refusal ?? explainImmutable(item, write, waiting);
+    const refusal =
+      question.before.refusal ?? explainImmutable(item, write, waiting, world.look.rules);
     return { ...question.before, refusal };
   }
   // Where it can only be made anew, the server is asked again once that may be done.
@@ -125,7 +126,7 @@ function decideWrite(question: WriteQuestion, world: World): Decision {
   if (isRecreatable && refusal?.code === "immutable") {
     return decideRecreation(question, { preflight, refusal }, world);
   }
-  const seen = addFindings(question, gates, preflight);
+  const seen = addFindings(question, gates, preflight, world);
   return isFree(gates, preflight) ? takeWrite(question, { seen, gates }, world) : seen;
 }
 
@@ -134,6 +135,7 @@ function addFindings(
   { item, write, before }: WriteQuestion,
   gates: GateDecision,
   preflight: PreflightDecision,
+  world: World,
 ): Decision {
   const refusal = refusalOf(preflight);
   return {
@@ -143,7 +145,10 @@ function addFindings(
     preflight: preflight.learned ?? before.preflight,
     isAsking: gates.isAsking || preflight.kind === "asking",
     waitsForLook: gates.waitsForLook,
-    refusal: refusal === undefined ? before.refusal : explainImmutable(item, write, refusal),
+    refusal:
+      refusal === undefined
+        ? before.refusal
+        : explainImmutable(item, write, refusal, world.look.rules),
   };
 }
 
@@ -195,7 +200,7 @@ function decideRecreation(
   const { item, write, drift, before } = question;
   const { kind, intent } = write;
   const gates = decideGates(item, world, { kind, body: intent.body, isMadeAnew: true });
-  const held = { ...addFindings(question, gates, seen.preflight), refusal: before.refusal };
+  const held = { ...addFindings(question, gates, seen.preflight, world), refusal: before.refusal };
   if (!isOpen(gates) || isToGoBackFirst(question)) return held;
   const probe = probeRecreation(item, intent, world);
   if (probe === undefined) return { ...held, isAsking: true };

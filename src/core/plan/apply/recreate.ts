@@ -1,29 +1,35 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../object/json.ts";
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { compileExpression } from "../../catalogue/schema/entries.ts";
+import { evaluateExpression } from "../../expression/evaluation.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { ask, type World } from "../context/world.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { probeBody, withoutHeld } from "../desired/request-body.ts";
-import { type ProbeAnswer, RECREATION, type WriteRefusal } from "../model/look.ts";
+import { type ProbeAnswer, RECREATION, type StackRules, type WriteRefusal } from "../model/look.ts";
 import { findKeepingMark, isProtectedKind } from "../policy/keep.ts";
 
 /**
  * Whether Git lets an object be deleted and made anew where the server does not let it be changed. Only for what Git changed:
  * a revert deletes nothing.
  */
-export function mayRecreate(item: ObjectCase, write: IntendedWrite): boolean {
+export function mayRecreate(item: ObjectCase, write: IntendedWrite, rules: StackRules): boolean {
   return (
     write.kind === "change" &&
     item.live !== undefined &&
     annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed" &&
-    findProtection(item) === undefined
+    findProtection(item, rules) === undefined
   );
 }
 
 /** Why an object is never deleted to be made anew, whatever its annotation allows; `undefined`: nothing forbids it. */
-function findProtection({ manifest, live, isMember }: ObjectCase): string | undefined {
+function findProtection(
+  { manifest, live, isMember }: ObjectCase,
+  rules: StackRules,
+): string | undefined {
   if (live !== undefined && !isMember) {
     return "there is no record that this stack applied it; delete it manually to have it replaced";
   }
@@ -32,32 +38,22 @@ function findProtection({ manifest, live, isMember }: ObjectCase): string | unde
   }
   const mark = [manifest.body, live].map((each) => each && findKeepingMark(each)).find(Boolean);
   if (mark !== undefined) return mark;
-  const policy = live === undefined ? undefined : findClaimPolicy(manifest.id, live);
-  return policy === undefined
-    ? undefined
-    : `its PersistentVolumeClaims would be deleted too (${policy})`;
+  return live === undefined ? undefined : findDataLoss(manifest.id, live, rules);
 }
 
-/**
- * What a live object says, or does not say, that takes its claims away when it is deleted.
- *
- * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
- * @see https://www.elastic.co/guide/en/cloud-on-k8s/current/k8s-volume-claim-templates.html
- */
-function findClaimPolicy(id: ObjectId, live: JsonObject): string | undefined {
-  switch (kindKey(id)) {
-    case "StatefulSet.apps":
-      return textAt(live, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") ===
-        "Delete"
-        ? "spec.persistentVolumeClaimRetentionPolicy.whenDeleted: Delete"
-        : undefined;
-    case "Elasticsearch.elasticsearch.k8s.elastic.co":
-      return textAt(live, "spec", "volumeClaimDeletePolicy") === "DeleteOnScaledownOnly"
-        ? undefined
-        : "spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly";
-    default:
-      return undefined;
-  }
+const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
+
+/** A configured entry replaces the catalogue's. An exception whose result is unknown does not apply. */
+function findDataLoss(
+  id: ObjectId,
+  live: JsonObject,
+  { neverRecreate = [] }: StackRules,
+): string | undefined {
+  const entry = [...neverRecreate, ...NEVER_RECREATED].find(({ kind }) => kind === kindKey(id));
+  const unless = compileExpression(entry?.unless);
+  return unless !== undefined && evaluateExpression(unless, live) === "true"
+    ? undefined
+    : entry?.reason;
 }
 
 /** A dry-run create of the new one beside the old one, of this very pass: a delete rests on nothing older. */
@@ -82,11 +78,12 @@ export function explainImmutable(
   item: ObjectCase,
   write: IntendedWrite,
   refusal: WriteRefusal,
+  rules: StackRules,
 ): WriteRefusal {
   if (refusal.code !== "immutable" || refusal.keepsOld === true) return refusal;
   if (item.live === undefined) return asOfCreate(refusal);
   if (write.kind === "revert") return refusal;
-  const parts = [refusal.message, ...changedText(item, refusal.message), helpText(item)];
+  const parts = [refusal.message, ...changedText(item, refusal.message), helpText(item, rules)];
   return { ...refusal, message: parts.join("; ") };
 }
 
@@ -95,8 +92,8 @@ export function asOfCreate(refusal: WriteRefusal): WriteRefusal {
   return refusal.code === "immutable" ? { ...refusal, code: "invalid" } : refusal;
 }
 
-function helpText(item: ObjectCase): string {
-  const protection = findProtection(item);
+function helpText(item: ObjectCase, rules: StackRules): string {
+  const protection = findProtection(item, rules);
   return protection === undefined
     ? `this ${item.manifest.id.kind} field is immutable; set ${ALLOWED} in Git to delete and recreate the object`
     : `Lockstep will not recreate it: ${protection}`;

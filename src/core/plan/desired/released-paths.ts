@@ -93,9 +93,9 @@ export function findReleaseGrounds({
   readonly desired: Pick<Desired, "manifests">;
   readonly rules: StackRules;
 }): ReleaseGrounds {
-  const inGit = findAutoscalers(desired.manifests);
+  const inGit = findAutoscalers(desired.manifests, rules);
   return {
-    autoscalers: indexAutoscalers([...inGit, ...autoscalers.live]),
+    autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
     unlisted: autoscalers.unlisted,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
@@ -105,6 +105,6 @@ export function findReleaseGrounds({
 }
 
 /** Live autoscalers change far more often than Git. */
-const findAutoscalers = memoize((manifests: readonly Manifest[]) =>
-  manifests.filter(({ id }) => isAutoscaler(id)).map(({ body }) => body),
+const findAutoscalers = memoize((manifests: readonly Manifest[], rules: StackRules) =>
+  manifests.filter(({ id }) => isAutoscaler(id, rules.autoscalers)).map(({ body }) => body),
 );

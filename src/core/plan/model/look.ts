@@ -3,6 +3,7 @@ import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
 import { memoize } from "../../base/memoize.ts";
 import type { Mode } from "../../base/mode.ts";
+import type { AutoscalerEntry, RecreateEntry } from "../../catalogue/schema/integration.ts";
 import type { Transferred } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { SeenHistory } from "../../drift/seen-edits.ts";
@@ -56,6 +57,8 @@ export interface StackRules extends OwnershipRules {
   /** The health of kinds, and where they say their versions, as the config says it. */
   readonly health: HealthRules;
   readonly versionPaths: VersionPaths;
+  readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
+  readonly neverRecreate?: readonly RecreateEntry[] | undefined;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
   readonly prune: {

@@ -1,4 +1,9 @@
-import { isJsonObject, type Json, textAt } from "../../object/json.ts";
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
+import type { EndpointEntry } from "../../catalogue/schema/integration.ts";
+import { evaluateExpression } from "../../expression/evaluation.ts";
+import { fieldAt } from "../../expression/field-path.ts";
+import { type Json, textAt } from "../../object/json.ts";
 import { type ObjectRef, objectKey } from "../../object/object-id.ts";
 import { parseVersion } from "./version.ts";
 
@@ -55,34 +60,7 @@ export function externalKey({ ref, kind }: ExternalTarget): string {
   return `${objectKey(ref.id)}\n${kind}`;
 }
 
-/** Where a kind tells its version, and what it says. */
-interface ExternalKind {
-  /** Below the URL of the Secret. */
-  readonly path: string;
-  /** Keys down to the version. */
-  readonly version: readonly string[];
-  /** Keys down to the flavour, where the kind has one. */
-  readonly flavour?: readonly string[];
-}
-
-/** @see https://www.elastic.co/docs/api/doc/elasticsearch/operation/operation-info and the status APIs of the other kinds */
-const KINDS: Readonly<Record<string, ExternalKind>> = {
-  "Elasticsearch.elasticsearch.k8s.elastic.co": {
-    path: "/",
-    version: ["version", "number"],
-    flavour: ["version", "build_flavor"],
-  },
-  "Kibana.kibana.k8s.elastic.co": {
-    path: "/api/status",
-    version: ["version", "number"],
-    flavour: ["version", "build_flavor"],
-  },
-  "EnterpriseSearch.enterprisesearch.k8s.elastic.co": {
-    path: "/api/ent/v1/internal/version",
-    version: ["number"],
-  },
-  "Agent.agent.k8s.elastic.co": { path: "/api/status", version: ["version", "number"] },
-};
+const ENDPOINTS = CATALOGUE.flatMap(({ external }) => external?.endpoints ?? []);
 
 /**
  * Only what a release may be called gets through: whatever else a server puts into the text, such as the credentials
@@ -91,21 +69,19 @@ const KINDS: Readonly<Record<string, ExternalKind>> = {
 const RELEASE =
   /^(\d{1,5}\.\d{1,5}\.\d{1,5}(?:-(?:alpha|beta|rc)\d{1,3})?(?:-SNAPSHOT)?)(?:\+.*)?$/;
 
-/** The path to ask for the version of a kind; `undefined` for a kind that cannot be asked. */
-export function versionPathOf(kind: string): string | undefined {
-  return Object.hasOwn(KINDS, kind) ? KINDS[kind]?.path : undefined;
+/** Where a kind reports its version. A configured entry replaces the catalogue's. */
+export function findEndpoint(
+  kind: string,
+  configured: readonly EndpointEntry[] = [],
+): EndpointEntry | undefined {
+  return [...configured, ...ENDPOINTS].find((each) => each.kind === kind);
 }
 
-/**
- * The version in the answer of a kind, or `serverless`, which has none that means anything; `undefined` when neither is
- * in it.
- */
-export function readExternalVersion(kind: string, answer: Json): string | undefined {
-  const known = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
-  if (known === undefined || !isJsonObject(answer)) return undefined;
-  if (known.flavour !== undefined && textAt(answer, ...known.flavour) === "serverless") {
+/** The version in a response, or `serverless`; `undefined` when it holds neither. */
+export function readExternalVersion(endpoint: EndpointEntry, answer: Json): string | undefined {
+  const serverless = compileExpression(endpoint.serverless);
+  if (serverless !== undefined && evaluateExpression(serverless, answer) === "true")
     return "serverless";
-  }
-  const release = RELEASE.exec(textAt(answer, ...known.version) ?? "")?.[1];
+  const release = RELEASE.exec(textAt(fieldAt(answer, compilePath(endpoint.version))) ?? "")?.[1];
   return parseVersion(release) === undefined ? undefined : release;
 }

@@ -1,6 +1,7 @@
 import { fieldAt } from "../../expression/field-path.ts";
 import {
   findVersionPlace,
+  isUnversioned,
   type VersionPaths,
   type VersionPlace,
   versionAtPlace,
@@ -16,8 +17,9 @@ export function readPodVersions(
   reading: RolloutReading,
   paths: VersionPaths,
 ): readonly { readonly pod: string; readonly text: string | undefined }[] {
-  const pods = ownPods(reading, paths);
-  const { container, declared } = versionRuleOf(reading.object, paths);
+  const rule = versionRuleOf(reading.object, paths);
+  const { container, declared, podField } = rule;
+  const pods = isUnversioned(reading.object, rule) ? [] : ownPods(reading, paths);
   const image = textAt(fieldAt(reading.object, declared)) ?? "";
   const names = new Set(
     container === undefined ? pods.flatMap((pod) => containersRunning(pod, image)) : [container],
@@ -26,7 +28,10 @@ export function readPodVersions(
     const places = names.size === 0 ? [findVersionPlace(pod)] : placesOf(pod, names);
     return places.map((place) => ({
       pod: idOf(pod).name,
-      text: place && versionAtPlace(pod, place),
+      text:
+        podField === undefined
+          ? place && versionAtPlace(pod, place)
+          : textAt(fieldAt(pod, podField)),
     }));
   });
 }

@@ -1,4 +1,5 @@
 import { memoize } from "../../base/memoize.ts";
+import { fieldAt } from "../../expression/field-path.ts";
 import {
   declaredVersion,
   findVersionPlace,
@@ -8,6 +9,7 @@ import {
   type VersionPaths,
   type VersionPlace,
   versionAtPlace,
+  versionRuleOf,
 } from "../../graph/declared-version.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { type JsonObject, numberAt } from "../../object/json.ts";
@@ -114,9 +116,10 @@ function readFromStatus(reading: RolloutReading, options: VersionOptions): Versi
 /** The spec asks for nothing, the controller has seen that, and its status counts nothing that still runs. */
 function isSettledAtNothing(reading: RolloutReading, paths: VersionPaths): boolean {
   const { object } = reading;
-  const counts = ["availableNodes", "count", "replicas"].map((key) =>
-    numberAt(object, "status", key),
-  );
+  const { runningReplicas } = versionRuleOf(object, paths);
+  const counts = runningReplicas?.map((path) => fieldAt(object, path)) ?? [
+    numberAt(object, "status", "replicas"),
+  ];
   return (
     isScaledToNothing(object, paths) &&
     isObserved(reading) &&

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import {
+  findEndpoint,
   readExternalVersion,
-  versionPathOf,
 } from "../../../../../src/core/rollout/versions/external.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co";
@@ -19,7 +19,7 @@ describe("O12: the version in an answer", () => {
     ["Deployment.apps", undefined],
     ["constructor", undefined],
   ])("%s is asked at %s", (kind, path) => {
-    expect(versionPathOf(kind)).toBe(path);
+    expect(findEndpoint(kind)?.path).toBe(path);
   });
 
   test.each([
@@ -36,7 +36,8 @@ describe("O12: the version in an answer", () => {
     [ES, null, undefined],
     ["Deployment.apps", { version: { number: "9.1.0" } }, undefined],
   ])("%s: %j", (kind, answer, version) => {
-    expect(readExternalVersion(kind, answer)).toBe(version);
+    const endpoint = findEndpoint(kind);
+    expect(endpoint && readExternalVersion(endpoint, answer)).toBe(version);
   });
 
   test.each([
@@ -54,6 +55,7 @@ describe("O12: the version in an answer", () => {
     [" 9.0.0", undefined],
     [9, undefined],
   ])("what a release is called, and nothing else: %j", (number, version) => {
-    expect(readExternalVersion(ES, { version: { number } })).toBe(version);
+    const endpoint = findEndpoint(ES);
+    expect(endpoint && readExternalVersion(endpoint, { version: { number } })).toBe(version);
   });
 });

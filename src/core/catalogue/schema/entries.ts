@@ -1,0 +1,30 @@
+import { invariant } from "../../base/invariant.ts";
+import type { Expression } from "../../expression/expression.ts";
+import type { FieldPath } from "../../expression/field-path.ts";
+import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
+import { parseKind } from "../../object/object-id.ts";
+
+/** Parses an expression that a test of the catalogue, or the configuration's schema, has already checked. */
+export function compileExpression(text: string | undefined): Expression | undefined {
+  if (text === undefined) return undefined;
+  const parsed = parseExpression(text);
+  invariant(parsed.ok, `invalid expression: ${text}`);
+  return parsed.value;
+}
+
+/** Like `compileExpression`, for a field path. */
+export function compilePath(text: string): FieldPath {
+  const parsed = parseFieldPath(text);
+  invariant(parsed.ok, `invalid field path: ${text}`);
+  return parsed.value;
+}
+
+/** The patterns that match a `Kind.group`, most specific first. */
+export function kindPatternsOf(key: string): readonly string[] {
+  const { kind, group } = parseKind(key);
+  const domains = group.split(".").map((_, index, labels) => labels.slice(index).join("."));
+  return [
+    ...domains.map((domain) => `${kind}.*.${domain}`),
+    ...domains.map((domain) => `*.${domain}`),
+  ];
+}

@@ -1,0 +1,49 @@
+import { z } from "zod";
+import type { Checked } from "../values/checked.ts";
+import { checkExpression, checkFieldPath, checkMemberPath } from "../values/rules.ts";
+import { CHECK_TEXT } from "../values/text.ts";
+import { section, text } from "./fields.ts";
+
+/** Keeps valid text as written, so that an entry has the same type as the catalogue's. */
+function asWritten(check: (text: string) => Checked<unknown>): (text: string) => Checked<string> {
+  return (value) => {
+    const checked = check(value);
+    return checked.ok ? { ok: true, value } : checked;
+  };
+}
+
+function checkUrlPath(value: string): Checked<string> {
+  return /^\/[\w./~-]{0,255}$/.test(value)
+    ? { ok: true, value }
+    : { ok: false, what: "is not a valid URL path", expected: "a path such as /api/status" };
+}
+
+const kind = text(CHECK_TEXT.kind);
+const field = text(asWritten(checkFieldPath));
+const expression = text(asWritten(checkExpression));
+
+export const autoscalerConfig = section({
+  kind,
+  version: text(CHECK_TEXT.label),
+  target: kind,
+  targetName: field,
+  policies: field.optional(),
+  items: text(asWritten(checkMemberPath)).optional(),
+  match: section({ policy: field, item: z.array(field) }).optional(),
+  fields: z.array(
+    section({ paths: z.array(text(CHECK_TEXT.pathPattern)), when: expression.optional() }),
+  ),
+});
+
+export const recreateConfig = section({
+  kind,
+  unless: expression.optional(),
+  reason: text(CHECK_TEXT.plain).default("apply.neverRecreate lists its kind"),
+});
+
+export const endpointConfig = section({
+  kind,
+  path: text(checkUrlPath),
+  version: field,
+  serverless: expression.optional(),
+});
