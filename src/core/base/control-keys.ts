@@ -17,6 +17,8 @@ export const CONTROL_KEYS = {
   revision: "lockstep.dev/revision",
   /** Annotation on an applied object that its commit alone does not determine: the digest of its manifest. */
   rendered: "lockstep.dev/rendered",
+  /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
+  filledBy: "lockstep.dev/filled-by",
   /** Label on every applied object: the ApplySet's id. */
   partOf: "applyset.kubernetes.io/part-of",
 } as const;

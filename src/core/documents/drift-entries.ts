@@ -53,6 +53,7 @@ const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
   ["labels", CONTROL_KEYS.partOf],
   ["annotations", CONTROL_KEYS.revision],
   ["annotations", CONTROL_KEYS.rendered],
+  ["annotations", CONTROL_KEYS.filledBy],
 ];
 
 /** Whether the value that is wanted at a path comes from the agent itself and not from Git. */

@@ -2,6 +2,7 @@ import type { Json } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { findMismatches, type Mismatch } from "../ownership/fields/atomic-values.ts";
+import { EMPTY_SET } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 import {
@@ -17,6 +18,7 @@ import {
   isEmpty,
   type ManagedObject,
 } from "../ownership/rules/controller-fields.ts";
+import type { AtomicEdit } from "./atomic-edits.ts";
 import { isCanonicalForm } from "./canonical-forms.ts";
 
 /** Why a manager may hold a value that differs from Git's. */
@@ -54,6 +56,27 @@ export function allowChange(
   const inside = findMismatches(change).map((each) => allowMismatch(entry, each, context));
   if (inside.includes(undefined)) return undefined;
   return inside.find((each) => each !== SERIALIZED) ?? inside[0];
+}
+
+/** The earlier writers of an atomic value whose additions are still in it, and are not allowed. */
+export function findHiddenWriters(
+  change: Mismatch,
+  edits: readonly AtomicEdit[],
+  context: Context,
+): readonly ManagerEntry[] {
+  const inside = edits.filter(({ path }) => path === formatPath(change.path));
+  if (inside.length === 0) return [];
+  const added = findMismatches(change).filter(({ desired }) => desired === undefined);
+  return inside.flatMap(({ writer, members }) => {
+    const entry = { ...writer, raw: {}, apiVersion: "", subresource: "", fields: EMPTY_SET };
+    const written = members.map((each) => `${formatPath(each)}/`);
+    const isForeign = added.some(
+      (each) =>
+        written.some((member) => member.startsWith(`${formatPath(each.path)}/`)) &&
+        allowMismatch(entry, each, context) === undefined,
+    );
+    return isForeign && allowChange(entry, change, context) === undefined ? [entry] : [];
+  });
 }
 
 function allowedBy(rule: AllowRule): Allowance {

@@ -5,7 +5,7 @@ import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
-import { type Allowance, allowChange } from "./allowed-changes.ts";
+import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import { type DriftScene, type FoundDrift, isReleased, ownersOf } from "./context.ts";
 import type { Drift } from "./drift.ts";
@@ -184,10 +184,25 @@ function takenOver(scene: DriftScene): readonly Change[] {
 function findAllowing(scene: DriftScene, change: Change): Allowance | undefined {
   const { id, live, rules } = scene.input;
   const context = { id, rules, object: { live, git: scene.git ?? {} } };
-  const all = changersOf(scene, change.path).map((entry) => allowChange(entry, change, context));
+  const all = writersOf(scene, change).map((entry) => allowChange(entry, change, context));
   // Before the first sync, a member that Git lacks may come from an older manifest.
   if (scene.own === undefined && all.some((each) => each?.by === "controller")) return undefined;
   return all.includes(undefined) ? undefined : all[0];
+}
+
+/** The owners of a changed value, unless it holds a foreign addition that they only passed on. */
+function writersOf(scene: DriftScene, change: Change): readonly ManagerEntry[] {
+  const { id, live, rules, atomicEdits = [] } = scene.input;
+  const owners = changersOf(scene, change.path);
+  if (owners.length === 0 || atomicEdits.length === 0) return owners;
+  const context = { id, rules, object: { live, git: scene.git ?? {} } };
+  // A rule gives the whole value to its owner, and a revert would also undo what that rule protects.
+  const isInferred = owners.every((entry) => {
+    const by = allowChange(entry, change, context)?.by;
+    return by === "controller" || by === "serialization";
+  });
+  const hidden = isInferred ? findHiddenWriters(change, atomicEdits, context) : [];
+  return hidden.length > 0 ? hidden : owners;
 }
 
 function describe(scene: DriftScene, change: Change): Drift {
@@ -197,7 +212,7 @@ function describe(scene: DriftScene, change: Change): Drift {
     path: formatPath(change.path),
     desired: change.class === "added" ? undefined : change.desired,
     live: change.live,
-    ...(change.class === "removed" ? UNATTRIBUTED : attributeValue(changersOf(scene, change.path))),
+    ...(change.class === "removed" ? UNATTRIBUTED : attributeValue(writersOf(scene, change))),
   };
 }
 

@@ -13,6 +13,7 @@ import {
 import { isNeverTouched, type NeverTouchedOptions } from "../ownership/rules/never-touched.ts";
 import type { Move } from "../ownership/transfer.ts";
 import { findRelease, type ReleasedPath } from "../released/released-path.ts";
+import type { AtomicEdit } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 
 /** One look at one live object, and what it is judged by. */
@@ -38,6 +39,8 @@ export interface DriftInput {
   readonly readings?: VersionReadings;
   /** A dry-run apply of the intent onto `live`: the server's own judgement of what an apply changes. */
   readonly applied?: JsonObject | undefined;
+  /** Who wrote what inside atomic values, as far as the watch saw it. */
+  readonly atomicEdits?: readonly AtomicEdit[];
 }
 
 /** A drift with what reverts it. */

@@ -8,16 +8,20 @@ import {
   type JsonObject,
   valueAt,
 } from "../object/json.ts";
+import { isBuiltInKind } from "../object/kind-family.ts";
 import { diffJson } from "../ownership/fields/diff.ts";
 import { differenceSets, hasPath, isEmptySet } from "../ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
+import { type AtomicEdit, noteAtomicEdits } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 
+export type SeenEdit = ValueEdit | AtomicEdit;
+
 /** What one write took away from an object, or somebody's apply put there, while we watched it. */
-export interface SeenEdit {
+interface ValueEdit {
   /** Text of `formatPath`: the highest place that differs. */
   readonly path: string;
   /** What stood there before; `undefined`: nothing. */
@@ -55,11 +59,14 @@ export function noteEdits(
   if (isJsonEqual(left, right)) return known;
   const [old, now] = [readManagerEntries(before), readManagerEntries(after)];
   const shape = shapeOf([...old.entries, ...now.entries].map(({ fields }) => fields));
-  const differences = diffJson(left, right, shape).map((each) => ({
+  const changes = diffJson(left, right, shape);
+  const differences = changes.map((each) => ({
     ...each,
     path: formatPath(each.path),
   }));
-  const kept = known.filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
+  const kept = known
+    .filter(isValueEdit)
+    .filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
   const writer = findWriter(old.entries, now.entries);
   const noted = differences
     .filter(({ after: value }) => value === undefined || isForeignApply(writer))
@@ -70,7 +77,19 @@ export function noteEdits(
       after: each.after,
       writer: nameOf(writer),
     }));
-  return [...kept, ...noted].slice(-EDITS_MAX);
+  const entries = now.entries.filter((each) => each.operation === "Update" || isForeignApply(each));
+  const atomic = isBuiltInKind(after)
+    ? []
+    : noteAtomicEdits(known.filter(isAtomicEdit), { differences: changes, after, entries });
+  return [...[...kept, ...noted].slice(-EDITS_MAX), ...atomic];
+}
+
+export function isAtomicEdit(edit: SeenEdit): edit is AtomicEdit {
+  return "members" in edit;
+}
+
+function isValueEdit(edit: SeenEdit): edit is ValueEdit {
+  return !isAtomicEdit(edit);
 }
 
 function isSmall(value: Json = null): boolean {
@@ -148,7 +167,7 @@ export function attributeSeen(
   seen: { readonly edits: readonly SeenEdit[]; readonly ownManager: string },
 ): Drift {
   if (!isOpen(drift)) return drift;
-  const found = seen.edits.findLast(({ path }) => path === drift.path);
+  const found = seen.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
   if (found?.writer === undefined || !isOf(drift, found)) return drift;
   const { manager, operation, time = "" } = found.writer;
   if (manager === seen.ownManager && operation === "Apply") return drift;
@@ -161,7 +180,7 @@ function isOpen({ class: kind, manager, operation, attribution }: Drift): boolea
   return isValue && attribution === "unknown" && operation === "Apply";
 }
 
-function isOf(drift: Drift, { before = null, after }: SeenEdit): boolean {
+function isOf(drift: Drift, { before = null, after }: ValueEdit): boolean {
   if (drift.class === "removed") return after === undefined && isHeldBy(drift.desired, before);
   return after !== undefined && isJsonEqual(drift.live, after);
 }

@@ -7,18 +7,31 @@ import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
-import { givesNoData, isPlaceholder } from "../ownership/rules/controller-fields.ts";
+import { givesNoData, isPlaceholder, readFillers } from "../ownership/rules/controller-fields.ts";
 import { BUNDLES } from "./ca-injection.ts";
 import type { ReleasedPath } from "./released-path.ts";
 
-/** The CA bundles, and the keys of a Secret without data, that are blank in Git and that a program has filled. */
+export interface FilledObject {
+  /** As Git wants it. */
+  readonly body: JsonObject;
+  readonly live: JsonObject | undefined;
+  /** The programs that filled it before Git gave it data. By default, those that the live object records. */
+  readonly fillers?: readonly string[];
+}
+
+/** The CA bundles, and the keys of a Secret that has or had no data, that are blank in Git and that a program has filled. */
 export function findFilledPlaceholders(
-  { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },
+  { body, live, fillers = readFillers(live) }: FilledObject,
   rules: OwnershipRules | undefined,
 ): readonly ReleasedPath[] {
-  const pattern = givesNoData(body) ? "/data/*" : BUNDLES.get(kindKey(idOf(body)));
+  const kind = kindKey(idOf(body));
+  const isShared = kind === "Secret" && fillers.length > 0 && !givesNoData(body);
+  const pattern = isShared || givesNoData(body) ? "/data/*" : BUNDLES.get(kind);
   if (pattern === undefined || live === undefined || rules === undefined) return [];
-  return readManagerEntries(live).entries.flatMap((entry) =>
+  const entries = readManagerEntries(live).entries.filter(
+    ({ manager }) => !isShared || fillers.includes(manager),
+  );
+  return entries.flatMap((entry) =>
     leavesOf(entry.fields).flatMap((place): readonly ReleasedPath[] => {
       const path = formatPath(place);
       if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];

@@ -1,8 +1,10 @@
 import { beforeAll, expect, test } from "vitest";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/object/json.ts";
+import { reportReady, serveKind as serveConditions } from "../../support/cluster/custom-kinds.ts";
 import { admin, describeReal, freshNamespace } from "../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../support/drift/operated-object.ts";
 import { marked, service, settings } from "../../support/manifests/kube-manifests.ts";
+import { untilSeen } from "../../support/stack/until-seen.ts";
 
 const GROUP = "additions.example";
 const READY = { status: { conditions: [{ type: "Ready", status: "True" }] } };
@@ -105,6 +107,74 @@ describeReal("What operators add", () => {
       expect(await object.why("/data/ca.crt")).toContain("Git gives it no data");
     },
   );
+
+  test.concurrent.for([
+    ["a Secret", SECRET, {}],
+    ["a ConfigMap", { ...SECRET, kind: "ConfigMap" }, {}],
+    ["a Secret that keeps its placeholder", { ...SECRET, data: { key: "" } }, { key: "" }],
+    ["a Secret that drops its placeholder", { ...SECRET, data: { key: "" } }, {}],
+  ] as const)(
+    "a program's keys outlive Git's first key in %s",
+    async ([, manifest, blank], { onTestFinished: whenDone }) => {
+      const object = await OperatedObject.open({ whenDone }, manifest);
+      const filled = { key: "aw==", ca: "YQ==" };
+      await object.patch("webhook", { data: filled });
+      await object.reconcile();
+      await object.commit({ ...manifest, data: { ...blank, git: "MQ==" } });
+      expect(await object.restart()).toMatchObject({ inSync: true, drift: [] });
+      expect(objectAt(await object.live(), "data")).toEqual({ ...filled, git: "MQ==" });
+      expect(await object.why("/data/ca")).toContain("before Git gave it data");
+
+      await object.commit({ ...manifest, data: { ...blank, git: "Mg==" } });
+      await object.patch("webhook", { data: { git: "eA==", key: "bg==" } });
+      await object.patch("script", { data: { unknown: "eA==" } });
+      await object.patch("kubectl-edit", { data: { mine: "eA==" } });
+      await object.reconcile();
+      expect(objectAt(await object.live(), "data")).toEqual({
+        ...filled,
+        key: "bg==",
+        git: "Mg==",
+      });
+    },
+  );
+
+  test.concurrent.for(["kubectl-edit", "script"])(
+    "what %s adds inside an atomic list is reverted although the controller wrote the list last",
+    async (manager, { onTestFinished: whenDone }) => {
+      const object = await OperatedObject.open({ whenDone }, bucket({ rules: [{ days: 1 }] }));
+      await object.patch("provider", READY, "status");
+      await object.patch(manager, { spec: { rules: [{ days: 1, public: true }] } });
+      await object.update("provider", { rules: [{ days: 1, public: true, filter: {} }] });
+      await untilSeen(object.stack, object.target);
+      expect((await object.stack.pass()).drift).toMatchObject([{ path: "/spec/rules", manager }]);
+      await object.reconcile();
+      expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1 }] });
+
+      const defaulted = { rules: [{ days: 1, public: true }] };
+      await object.update("provider", defaulted);
+      await object.reconcile();
+      expect(objectAt(await object.live(), "spec")).toEqual(defaulted);
+    },
+  );
+
+  test.concurrent("the marks of APIcast's operator stay, and a person's label does not", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const apicast = await serveConditions("APIcast", "apps.3scale.net", { hasStatus: true });
+    const object = await OperatedObject.open({ whenDone }, apicast("edge", { replicas: 1 }));
+    const labels = {
+      ...objectAt(await reportReady(object.target), "metadata", "labels"),
+      "secret.apicast.apps.3scale.net/7c1e": "true",
+    };
+    const annotations = { "apicast.apps.3scale.net/operator-version": "0.13.0" };
+    await object.update("manager", { replicas: 1 }, { labels, annotations });
+    expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [] });
+    await object.patch("kubectl-label", { metadata: RELABELLED });
+    await object.reconcile();
+    const live = await object.live();
+    expect(objectAt(live, "metadata", "labels")).toEqual(labels);
+    expect(live).toMatchObject({ metadata: { annotations } });
+  });
 
   test.concurrent("keys from before the first sync stay", async ({ onTestFinished: whenDone }) => {
     const namespace = await freshNamespace();

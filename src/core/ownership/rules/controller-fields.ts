@@ -1,12 +1,15 @@
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import {
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
   objectAt,
+  textsAt,
 } from "../../object/json.ts";
+import { parseJsonText } from "../../object/json-text.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
-import { idOf } from "../../object/live-object.ts";
+import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { nodeAt } from "../fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.ts";
@@ -35,8 +38,11 @@ export function explainAddition(
   object: ManagedObject,
 ): string | undefined {
   const pointer = formatPath(path);
-  if (givesNoData(object.git) && isFilledData(entry, pointer)) {
-    return "Git gives it no data, and a program filled it";
+  if (isDataKind(object.git) && isFilledData(entry, pointer)) {
+    if (givesNoData(object.git)) return "Git gives it no data, and a program filled it";
+    if ([object.git, object.live].flatMap(readFillers).includes(entry.manager)) {
+      return "this program filled it before Git gave it data";
+    }
   }
   const role = findControllerRole(entry, object);
   const isCustom = !isBuiltInKind(object.live);
@@ -48,10 +54,26 @@ export function explainAddition(
     : undefined;
 }
 
+export function isDataKind(body: JsonObject): boolean {
+  return ["Secret", "ConfigMap"].includes(kindKey(idOf(body)));
+}
+
+export function ownsData({ fields }: ManagerEntry): boolean {
+  return DATA_FIELDS.some(
+    (name) => (nodeAt(fields, [{ kind: "field", name }])?.children.nodes.size ?? 0) > 0,
+  );
+}
+
+/** The field managers in the `filled-by` annotation. */
+export function readFillers(body: JsonObject | undefined): readonly string[] {
+  const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
+  return text === undefined ? [] : textsAt(parseJsonText(text)?.value);
+}
+
 /** Whether it is a Secret or ConfigMap without data. A TLS Secret must list its keys, so placeholders do not count. */
 export function givesNoData(manifest: JsonObject): boolean {
-  const kind = kindKey(idOf(manifest));
-  if (kind !== "Secret" && kind !== "ConfigMap") return false;
+  if (!isDataKind(manifest)) return false;
+  const { kind } = idOf(manifest);
   return DATA_FIELDS.every((field) =>
     Object.values(objectAt(manifest, field) ?? {}).every(
       (each) => kind === "Secret" && isPlaceholder(each),
@@ -69,10 +91,8 @@ export function isPlaceholder(value: Json): boolean {
 /** Programs note in annotations what they have written, and write it again if those are removed. */
 function isFilledData(entry: ManagerEntry, pointer: string): boolean {
   const isNote = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
-  return DATA_FIELDS.some(
-    (name) =>
-      matchesPattern(`/${name}`, pointer) ||
-      (isNote && nodeAt(entry.fields, [{ kind: "field", name }]) !== undefined),
+  return (
+    DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) || (isNote && ownsData(entry))
   );
 }
 

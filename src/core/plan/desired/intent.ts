@@ -86,7 +86,7 @@ function withoutKeys(
   return { ...body, metadata: { ...rest, ...left } };
 }
 
-function withMetadata(
+export function withMetadata(
   body: JsonObject,
   field: "labels" | "annotations",
   added: Readonly<Record<string, string>>,

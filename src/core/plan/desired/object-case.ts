@@ -12,6 +12,8 @@ import { hasPath } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
 import { isLetGo } from "../../ownership/release.ts";
+import { readFillers } from "../../ownership/rules/controller-fields.ts";
+import { findFilledPlaceholders } from "../../released/placeholders.ts";
 import { findReleased, type Released, type ReleaseGrounds } from "../../released/releases.ts";
 import {
   type Look,
@@ -31,6 +33,7 @@ import {
   type TakeOver,
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
+import { findFillers, withFillers } from "./filled-data.ts";
 import type { HookProgress } from "./hook-rollout.ts";
 import type { Intent } from "./intent.ts";
 import { endOfGoneJob, rememberGoneJob } from "./job-end.ts";
@@ -97,16 +100,15 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const live = sighting?.kind === "present" ? sighting.object : undefined;
   const owner = ownerOf({ key, live, memory: remembered }, look);
   const mode = modeOf(manifest, look.rules);
-  const released = findReleased({ id: manifest.id, body: manifest.body, live }, grounds);
-  const {
-    intent: wanted,
-    lints,
-    hasOwnedReleases,
-  } = releaseWanted(manifest, look, { live, released });
   const takeOver = findTakeOver(manifest, { live, owner, memory: remembered }, look);
   const revision = findAppliedRevision({ live, owner, memory: remembered }, look);
   const digest = appliedDigestOf(live) ?? remembered.appliedDigest;
-  const lastApplied = findLastApplied(manifest, { revision, digest, live, released }, look);
+  const applied = findAppliedManifest(manifest, { revision, digest }, look);
+  const { wanted, lastApplied, released, lints, hasOwnedReleases } = buildIntents(
+    { manifest, applied, live },
+    look,
+    grounds,
+  );
   const isGone = sighting?.kind === "absent";
   const gone = { isGone, isSame: isCarrying(lastApplied, wanted), last: look.gone.get(key) };
   const memory = rememberGoneJob(remembered, gone, wanted.createdHash);
@@ -145,12 +147,42 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   };
 }
 
-function releaseWanted(
-  manifest: Manifest,
+type AppliedManifest =
+  | Exclude<LastApplied, { kind: "known" }>
+  | { readonly kind: "known"; readonly manifest: Manifest; readonly revision: string };
+
+interface Intents extends Pick<ObjectCase, "wanted" | "released" | "lints" | "hasOwnedReleases"> {
+  readonly lastApplied: LastApplied | undefined;
+}
+
+function buildIntents(
+  object: Pick<ObjectCase, "manifest" | "live"> & { readonly applied: AppliedManifest | undefined },
   { rules, desired: { revision }, digest }: Look,
-  object: Parameters<typeof releaseIntent>[2],
-): ReleasedIntent {
-  return releaseIntent(manifest, { rules, revision, digest }, object);
+  grounds: ReleaseGrounds,
+): Intents {
+  const { manifest, applied, live } = object;
+  const before = applied?.kind === "known" ? applied.manifest.body : undefined;
+  const fillers = findFillers({ live, git: manifest.body, applied: before }, rules);
+  const subject = { id: manifest.id, body: manifest.body, live, fillers };
+  const released = findReleased(subject, grounds);
+  const { intent, lints, hasOwnedReleases } = releaseIntent(
+    manifest,
+    { rules, revision, digest },
+    { live, released },
+  );
+  const current = { wanted: withFillers(intent, fillers), released, lints, hasOwnedReleases };
+  if (applied?.kind !== "known") return { ...current, lastApplied: applied };
+  // A placeholder that Git now drops or replaces must not be blanked in the meantime.
+  const filled = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
+  const last = releaseIntent(
+    applied.manifest,
+    { rules, revision: applied.revision, digest },
+    { live, released: { ...released, paths: [...released.paths, ...filled] } },
+  );
+  return {
+    ...current,
+    lastApplied: { kind: "known", intent: withFillers(last.intent, readFillers(live)) },
+  };
 }
 
 /** The live object may have been read since, and is then newer than what was watched. */
@@ -239,16 +271,14 @@ function findAppliedRevision(
 }
 
 /** `undefined`: the commit has not been asked yet. */
-function findLastApplied(
+function findAppliedManifest(
   manifest: Manifest,
   seen: {
     readonly revision: string;
     readonly digest: string | undefined;
-    readonly live: JsonObject | undefined;
-    readonly released: Released;
   },
   look: Look,
-): LastApplied | undefined {
+): AppliedManifest | undefined {
   const { revision } = seen;
   if (revision === "") return { kind: "none" };
   const key = objectKey(manifest.id);
@@ -267,9 +297,7 @@ function findLastApplied(
   }
   // Other inputs rendered what was applied. Reverting to this manifest would take a change past its gates.
   if (earlier.digest !== seen.digest) return { kind: "lost", revision };
-  const { rules, digest } = look;
-  const { intent } = releaseIntent(earlier, { rules, revision, digest }, seen);
-  return { kind: "known", intent };
+  return { kind: "known", manifest: earlier, revision };
 }
 
 function isCarrying(lastApplied: LastApplied | undefined, wanted: Intent): boolean {

@@ -5,6 +5,7 @@ import type { DriftInput, FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
+import { isAtomicEdit } from "../../drift/seen-edits.ts";
 import { isJsonEqual, type JsonObject } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
@@ -245,6 +246,7 @@ function driftInput(
     neverTouched: { revert: rules.revertPaths, labels: rules.skipLabels },
     released: item.released.paths,
     created: item.wanted.created,
+    atomicEdits: item.seen.edits.filter(isAtomicEdit),
   };
 }
 

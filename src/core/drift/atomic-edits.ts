@@ -1,0 +1,61 @@
+import { uniqueBy } from "../base/collections.ts";
+import type { JsonObject } from "../object/json.ts";
+import { findMismatches } from "../ownership/fields/atomic-values.ts";
+import type { Difference } from "../ownership/fields/diff.ts";
+import { hasPath } from "../ownership/fields/field-set.ts";
+import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
+import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
+import { resolvePath } from "../ownership/fields/resolution.ts";
+
+/** What one manager wrote inside an atomic value. `managedFields` forgets this as soon as another manager changes the value. */
+export interface AtomicEdit {
+  /** The atomic value, as text of `formatPath`. */
+  readonly path: string;
+  readonly writer: Pick<ManagerEntry, "manager" | "operation" | "time">;
+  readonly members: readonly FieldPath[];
+}
+
+/** The newest that are kept for one object. */
+const EDITS_MAX = 64;
+
+interface Write {
+  readonly differences: readonly Difference[];
+  readonly after: JsonObject;
+  /** The entries of `after`, without Lockstep's. */
+  readonly entries: readonly ManagerEntry[];
+}
+
+/** Adds one write to the known edits. A member is remembered until it is gone, or Lockstep writes the value. */
+export function noteAtomicEdits(known: readonly AtomicEdit[], write: Write): readonly AtomicEdit[] {
+  return write.differences
+    .reduce((edits, difference) => noteDifference(edits, difference, write), known)
+    .map((edit) => ({
+      ...edit,
+      members: edit.members.filter((each) => resolvePath(write.after, each).kind === "found"),
+    }))
+    .filter(({ members }) => members.length > 0)
+    .slice(-EDITS_MAX);
+}
+
+function noteDifference(
+  edits: readonly AtomicEdit[],
+  { path: place, before, after }: Difference,
+  { entries }: Write,
+): readonly AtomicEdit[] {
+  if (typeof before !== "object" || typeof after !== "object") return edits;
+  const path = formatPath(place);
+  // Whoever changes an atomic value becomes its only owner.
+  const owner = entries.find(({ fields }) => hasPath(fields, place));
+  if (owner === undefined) return edits.filter((each) => each.path !== path);
+  const { manager, operation, time } = owner;
+  const earlier = edits.find((each) => each.path === path && each.writer.manager === manager);
+  const written = findMismatches({ path: place, live: after, desired: before });
+  const members = uniqueBy(
+    [...(earlier?.members ?? []), ...written.map((each) => each.path)],
+    formatPath,
+  );
+  return [
+    ...edits.filter((each) => each !== earlier),
+    { path, writer: { manager, operation, time }, members },
+  ];
+}
