@@ -143,7 +143,7 @@ async function readPods(
   return { pods, replicaSets };
 }
 
-async function dryRun(
+export async function dryRun(
   question: { readonly ref: ObjectRef; readonly body: JsonObject },
   cluster: ClusterPort,
 ): Promise<DryRunAnswer> {

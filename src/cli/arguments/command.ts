@@ -112,7 +112,9 @@ export type Command =
       readonly isDryRun: boolean;
       readonly timeoutMs: number;
     })
-  | (CommandOptions & PreviewOf & SourceOptions & { readonly name: "plan" })
+  | (CommandOptions &
+      PreviewOf &
+      SourceOptions & { readonly name: "plan"; readonly isMarkdown?: true })
   | (CommandOptions & { readonly name: "graph"; readonly format: Output | "mermaid" })
   | (CommandOptions & {
       readonly name: "validate";

@@ -156,6 +156,7 @@ function findEmpty(values: Values): readonly Problem[] {
 }
 
 const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["plan", ["text", "json", "markdown"]],
   ["graph", ["text", "mermaid", "json"]],
   ["install", ["text", "yaml", "json", "helm-values"]],
 ]);

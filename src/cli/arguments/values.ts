@@ -125,7 +125,13 @@ function otherCommandOf(command: Program, values: Values): Command {
     case "demo":
       return { ...options, name, isFast: values["fast"] === true };
     case "plan":
-      return { ...options, name, ...previewOf(values), ...sourceOf(command, values) };
+      return {
+        ...options,
+        name,
+        ...previewOf(values),
+        ...sourceOf(command, values),
+        ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
+      };
     case "check":
       return { ...options, name, user: textOf(values, "as"), isSelf: values["self"] === true };
     case "drift":

@@ -1,5 +1,9 @@
 import { previewStack } from "../../agent/operations/preview.ts";
 import type { Problem } from "../../core/base/problem.ts";
+import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/diff/markdown.ts";
+import { reviewPlan } from "../../core/diff/review.ts";
+import { type StatusDocument } from "../../core/documents/status-document.ts";
+import { markdownCode } from "../../core/messages/markdown.ts";
 import type { Command, PreviewOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
@@ -19,7 +23,17 @@ export async function showPlan(
   const results = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
     previewStack(stack, { isOfRef: command.ref !== undefined }),
   );
-  return showDocument(command, { stacks: results }, { outside, render: renderPlan });
+  const render = command.isMarkdown === true ? renderMarkdown : renderPlan;
+  return showDocument(command, { stacks: results }, { outside, render });
+}
+
+function renderMarkdown({ stacks }: StatusDocument): string {
+  const lengthMax = MARKDOWN_LENGTH_MAX / stacks.length;
+  return stacks
+    .map((each) =>
+      renderReview(`Lockstep plan for ${markdownCode(each.name)}`, reviewPlan(each), lengthMax),
+    )
+    .join("\n");
 }
 
 /** A folder can stand for one stack only. */

@@ -1,4 +1,5 @@
 import { countText, shortCommit } from "../../core/base/text.ts";
+import { diffLines } from "../../core/diff/lines.ts";
 import type {
   ObjectStatus,
   StackStatus,
@@ -185,13 +186,25 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
     ],
     ...object.blockers.map((each): Line => [`      ${describeBlocker(each, view)}`]),
     ...describeNotes(object, view.nowMs).map((text): Line => [`      ${text}`]),
+    ...listDiff(object),
   ];
 }
 
-/** Who takes something over wants to know that. */
-function restartText({ restartsPods, takesOver = [] }: ObjectStatus): string {
-  if (restartsPods === undefined || takesOver.length === 0) return "";
-  return restartsPods ? "; its pods would be replaced" : "; no pod restarts";
+const DIFF_LINES_MAX = 200;
+
+/** The values of a revert are listed with the drift. */
+function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
+  if (diff === undefined || (action === "revert" && blockers.length === 0)) return [];
+  return diffLines(diff.fields, DIFF_LINES_MAX).map((text) => [
+    "      ",
+    text.startsWith(" ") ? text : { text, tone: text.startsWith("+") ? "good" : "bad" },
+  ]);
+}
+
+/** That no pod restarts is worth saying only for a take-over. */
+function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): string {
+  if (restartsPods === true) return action === "restart" ? "" : "; its pods would be replaced";
+  return restartsPods === false && takesOver.length > 0 ? "; no pod restarts" : "";
 }
 
 function countsText(objects: readonly ObjectStatus[]): string {

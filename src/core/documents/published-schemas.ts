@@ -109,6 +109,19 @@ const object = z.object({
   action: z.enum(["apply", "recreate", "hold", "keep", "revert", "restart", "prune", "skip"]),
   writes: writes.exactOptional(),
   restartsPods: z.boolean().exactOptional(),
+  diff: z
+    .object({
+      source: z.enum(["server", "git"]),
+      isNew: z.literal(true).exactOptional(),
+      fields: z.array(
+        z.object({
+          path: z.string(),
+          before: redacted.exactOptional(),
+          after: redacted.exactOptional(),
+        }),
+      ),
+    })
+    .exactOptional(),
   conditions: z.array(
     z.object({
       type: z.enum([

@@ -1,6 +1,7 @@
 import type { Unadoptable } from "../adopt/adoption.ts";
 import type { Mode } from "../base/mode.ts";
 import type { FightState } from "../drift/fights/summary.ts";
+import { type Json } from "../object/json.ts";
 import type { RedactedValue } from "./redaction.ts";
 
 /** Reverted drifts that stay in `StackStatus.drift` until newer ones take their place. */
@@ -127,6 +128,23 @@ export type ObjectAction =
  */
 export type PlannedWrite = "create" | "transfer" | "apply" | "delete" | "answer";
 
+/** A field that changes. Secret values are masked. */
+export interface FieldDiff {
+  /** A pointer, as in `DriftStatus`. */
+  readonly path: string;
+  /** Absent if the field is added. */
+  readonly before?: Json;
+  /** Absent if the field is removed. */
+  readonly after?: Json;
+}
+
+export interface ObjectDiff {
+  /** `server`: the live object against a dry run. `git`: one manifest against another. */
+  readonly source: "server" | "git";
+  readonly isNew?: true;
+  readonly fields: readonly FieldDiff[];
+}
+
 export interface ObjectStatus {
   readonly id: string;
   readonly tier: number;
@@ -136,6 +154,8 @@ export interface ObjectStatus {
   readonly writes?: readonly PlannedWrite[];
   /** Only in a plan, of a workload that exists: whether its change replaces the pods. Without the field nobody knows. */
   readonly restartsPods?: boolean;
+  /** In a plan, and while a running agent holds a change. It is not stored. */
+  readonly diff?: ObjectDiff;
   readonly conditions: readonly ConditionStatus[];
   readonly version: { readonly declared: string | null; readonly running: readonly string[] };
   readonly blockers: readonly BlockerStatus[];

@@ -34,7 +34,11 @@ function isShort(text: string): boolean {
 }
 
 function textOf(status: StackStatus): string {
-  return JSON.stringify({ stacks: [status] });
+  // Diffs can be as large as their manifests, and the next pass computes them again.
+  const objects = status.objects.map((each) =>
+    each.diff === undefined ? each : { ...each, diff: undefined },
+  );
+  return JSON.stringify({ stacks: [{ ...status, objects }] });
 }
 
 /** Whether two texts say the same. How often this run wrote is no news of its own: each run begins at 0. */

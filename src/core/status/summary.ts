@@ -1,6 +1,7 @@
 import { isDenial, withMissingRule } from "../access/denial.ts";
 import { groupBy } from "../base/group-by.ts";
 import type { Problem } from "../base/problem.ts";
+import { diffManifests } from "../diff/change.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
 import type {
   DeclinedStatus,
@@ -210,6 +211,17 @@ function describeRestart(
   return isPreview === true && restartsPods !== undefined ? { restartsPods } : {};
 }
 
+function describeHeldDiff({
+  ref,
+  pending,
+  blockers,
+  refusal,
+}: ObjectPlan): Pick<ObjectStatus, "diff"> {
+  const isHeld = blockers.length > 0 || refusal !== undefined;
+  const diff = isHeld && pending !== undefined ? diffManifests(ref.id, pending) : undefined;
+  return diff === undefined ? {} : { diff };
+}
+
 function summarizeObject(
   plan: ObjectPlan,
   before: ObjectStatus | undefined,
@@ -223,6 +235,7 @@ function summarizeObject(
     action: plan.action,
     ...describeWrites(plan, record),
     ...describeRestart(plan, record),
+    ...describeHeldDiff(plan),
     conditions: plan.conditions.map((each) => sinceCondition(each, before, record.now)),
     version: { declared: plan.version.declared ?? null, running: plan.version.running },
     blockers: plan.blockers.map((each) => sinceBlocker(each, before, record.now)),

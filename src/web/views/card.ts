@@ -1,3 +1,4 @@
+import { diffLines } from "../../core/diff/lines.ts";
 import type {
   BlockerStatus,
   ConditionStatus,
@@ -19,6 +20,8 @@ const LISTED_MAX = 12;
 const DRAWN_MAX = 150;
 /** Blockers of one object that are told. */
 const BLOCKERS_MAX = 8;
+
+const DIFF_LINES_MAX = 40;
 
 /** One object: its phase, versions and blockers, and on demand its edges. */
 export function renderCard(object: ObjectStatus, scene: StackScene): PageNode {
@@ -148,9 +151,21 @@ function renderMore(object: ObjectStatus, scene: StackScene): PageNode {
     term("Object", element("code", {}, id)),
     term("Phase", objectLook(object).word),
     term("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
+    diffTerm(object),
     edgeTerm("Depends on", scene.targetsOf(id), scene),
     edgeTerm("Required by", scene.dependentsOf(id), scene),
   );
+}
+
+function diffTerm({ diff }: ObjectStatus): Content {
+  if (diff === undefined || diff.fields.length === 0) return undefined;
+  const lines = diffLines(diff.fields, DIFF_LINES_MAX).map((line) =>
+    element("code", { "data-sign": line.charAt(0) }, line),
+  );
+  return [
+    element("dt", { class: "wide" }, "Pending change"),
+    element("dd", { class: "wide diff" }, lines),
+  ];
 }
 
 function term(name: string, ...content: readonly Content[]): Content {

@@ -4,6 +4,7 @@ import type { ConditionStatus, ObjectAction, Phase } from "../../documents/statu
 import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
 import type { Taking } from "../../drift/fights/fight.ts";
 import type { LeftPlaces } from "../../drift/fights/summary.ts";
+import { type GeneratedField } from "../../inputs/generated/generated-fields.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
@@ -90,6 +91,19 @@ export interface AnswerStep {
   readonly live: JsonObject;
 }
 
+/** What a field diff is made from. Its values are not masked. */
+export interface PendingChange {
+  /** Only in a single pass such as a preview: the write, also if it is held, with the body to dry-run. */
+  readonly step: WriteStep | undefined;
+  readonly live: JsonObject | undefined;
+  /** The last applied intent, if it is known. */
+  readonly applied: JsonObject | undefined;
+  readonly wanted: JsonObject;
+  readonly isMember: boolean;
+  readonly isSensitive: boolean;
+  readonly generated: readonly GeneratedField[];
+}
+
 /** The decision for one object. */
 export interface ObjectPlan {
   readonly ref: ObjectRef;
@@ -104,6 +118,7 @@ export interface ObjectPlan {
   readonly takesOver: readonly string[];
   /** The step changes the pod template; left out where that is not known, or nothing of it runs. */
   readonly restartsPods?: boolean | undefined;
+  readonly pending?: PendingChange | undefined;
   readonly refusal: WriteRefusal | undefined;
   readonly cause: StallCause | undefined;
   readonly mode: ChosenMode;

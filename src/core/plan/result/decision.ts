@@ -9,6 +9,8 @@ import type { RevertScope } from "../policy/revert-request.ts";
 /** What was decided on one object. */
 export interface Decision {
   readonly step: WriteStep | undefined;
+  /** Only for a diff: the step of a held change, once its gates open. */
+  readonly heldStep?: WriteStep;
   readonly answer: AnswerStep | undefined;
   /** Which differences the step takes back. */
   readonly scope: RevertScope;

@@ -19,6 +19,7 @@ import { isBeside, type ObjectPlan, type PlannedDrift, type WriteStep } from "..
 import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
+import { findPendingChange } from "./pending-change.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { describePace } from "./restarts.ts";
@@ -57,6 +58,7 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
       }),
     ),
     restartsPods: rolls,
+    pending: findPendingChange(item, decision, world.look),
     version: describeVersions(item, versions, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     takesOver: takeOverFrom(item, decision, rules),

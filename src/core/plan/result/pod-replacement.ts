@@ -42,7 +42,7 @@ interface SettingWrite {
  * has after the write: a paused Deployment, the strategy OnDelete and a partition above all pods leave them as they are.
  * `undefined`: no controller does that for this kind.
  */
-function replacesPods(id: ObjectId, write: SettingWrite): boolean | undefined {
+export function replacesPods(id: ObjectId, write: SettingWrite): boolean | undefined {
   const kind = kindKey(id);
   if (!ROLLING_KINDS.has(kind)) return undefined;
   if (kind === "Deployment.apps") return settingAfter(write, "paused") !== true;

@@ -182,7 +182,8 @@ describe("a wrong command line", () => {
     },
     {
       typed: ["plan", "--output", "mermaid"],
-      problem: '--output: invalid output format "mermaid" for plan; expected one of text, json',
+      problem:
+        '--output: invalid output format "mermaid" for plan; expected one of text, json, markdown',
     },
     {
       typed: ["plan", "--ref", "topic", "--path", "."],
@@ -229,8 +230,8 @@ Syncs a Kubernetes cluster with a Git repository, in dependency order.
 Options:
   --version                  print the version
   --config <file>            path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>      text or json; mermaid for graph; helm-values for install (default:
-                             "text")
+  -o, --output <format>      text or json; markdown for plan; mermaid for graph; helm-values for
+                             install (default: "text")
   --stack <name>             limit the command to this stack
   -n, --namespace <name>     the namespace of an object or source, or of the stacks to select
   --context <name>           the kubeconfig context to use
@@ -286,8 +287,8 @@ Options:
 Global Options:
   --version                 print the version
   --config <file>           path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>     text or json; mermaid for graph; helm-values for install (default:
-                            "text")
+  -o, --output <format>     text or json; markdown for plan; mermaid for graph; helm-values for
+                            install (default: "text")
   --stack <name>            limit the command to this stack
   -n, --namespace <name>    the namespace of an object or source, or of the stacks to select
   --context <name>          the kubeconfig context to use

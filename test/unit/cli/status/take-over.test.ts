@@ -24,7 +24,7 @@ test("a take-over that restarts nothing, one that does, and a change of what is 
     "    would take over Deployment/shop/web from kubectl; no pod restarts",
     "    would take over StatefulSet/shop/db from flux; its pods would be replaced",
     "  tier 0",
-    "    would change DaemonSet/shop/log",
+    "    would change DaemonSet/shop/log; its pods would be replaced",
     "  2 to take over, 1 to change; nothing was written",
   ];
   const text = renderPlan({ stacks: [stack] }, { nowMs: 0, palette: PLAIN });

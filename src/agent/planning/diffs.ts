@@ -1,0 +1,44 @@
+import pLimit from "p-limit";
+import { diffChange } from "../../core/diff/change.ts";
+import { type ObjectStatus, type StackStatus } from "../../core/documents/status-document.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import { preflightKey } from "../../core/plan/model/look.ts";
+import { type ObjectPlan } from "../../core/plan/model/plan.ts";
+import { type StackSetup } from "../runtime/setup.ts";
+import { dryRun } from "./cluster-queries.ts";
+import { type PlannedPass } from "./planner-state.ts";
+
+/** Adds field diffs to the status of a preview. A change that the plan did not dry-run is dry-run here. */
+export async function addDiffs(
+  status: StackStatus,
+  { plan, look }: PlannedPass,
+  { ports, rules, concurrency }: StackSetup,
+): Promise<StackStatus> {
+  async function describe({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
+    if (pending?.step === undefined) return {};
+    const { step, live } = pending;
+    const answer =
+      live &&
+      (look.dryRuns.get(preflightKey(objectKey(ref.id), step.intentHash)) ??
+        (await dryRun({ ref, body: step.intent }, ports.cluster)));
+    return diffChange(
+      { ...pending, step },
+      answer?.kind === "accepted" ? answer.object : undefined,
+      rules.manager,
+    );
+  }
+  const details = new Map<string, Partial<ObjectStatus>>(
+    await pLimit(concurrency).map(
+      plan.active,
+      async (each) => [objectKey(each.ref.id), await describe(each)] as const,
+    ),
+  );
+  return {
+    ...status,
+    objects: status.objects.map((each) => ({
+      ...each,
+      ...details.get(each.id),
+      ...(each.restartsPods === true ? { restartsPods: true } : {}),
+    })),
+  };
+}

@@ -1,0 +1,92 @@
+import { type ObjectDiff, type ObjectStatus } from "../documents/status-document.ts";
+import { SecretValues } from "../inputs/secret-values.ts";
+import { isJsonEqual, type JsonObject, textAt } from "../object/json.ts";
+import { podTemplateOf } from "../object/live-object.ts";
+import { type ObjectId } from "../object/object-id.ts";
+import { findRemovedPaths } from "../ownership/dropped-paths.ts";
+import { differenceSets, nodeAt, pathsOf, unionAll } from "../ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { withoutPlaces } from "../plan/desired/request-body.ts";
+import { type PendingChange, type WriteStep } from "../plan/model/plan.ts";
+import { replacesPods } from "../plan/result/pod-replacement.ts";
+import { type DiffOptions, diffFields } from "./fields.ts";
+
+/** Compares the last applied manifest with the one in Git. `undefined` if the former is unknown. */
+export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff | undefined {
+  const { applied, wanted, live } = change;
+  return (
+    applied && { source: "git", fields: diffFields(applied, wanted, optionsOf(id, change, [live])) }
+  );
+}
+
+/**
+ * What a change does to an object.
+ *
+ * @param tried The result of the dry run, unless the server rejected it.
+ */
+export function diffChange(
+  change: PendingChange & { readonly step: WriteStep },
+  tried: JsonObject | undefined,
+  manager: string,
+): Pick<ObjectStatus, "diff" | "restartsPods"> {
+  const { live, step } = change;
+  const { id } = step.ref;
+  const options = optionsOf(id, change, [live, tried]);
+  // The server's defaults would bury what the author of a new object wrote.
+  if (live === undefined) {
+    return {
+      diff: { source: "git", isNew: true, fields: diffFields(undefined, step.intent, options) },
+    };
+  }
+  if (tried === undefined) {
+    return {
+      diff: diffManifests(id, change) ?? {
+        source: "git",
+        fields: diffFields(undefined, step.intent, options),
+      },
+    };
+  }
+  const after = afterTransfer(tried, step, manager);
+  const replaces = replacesPods(id, { live: after, intent: undefined, takenBack: [] });
+  return {
+    diff: { source: "server", fields: diffFields(live, after, options) },
+    ...(replaces === undefined
+      ? {}
+      : { restartsPods: replaces && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)) }),
+  };
+}
+
+function optionsOf(
+  id: ObjectId,
+  change: PendingChange,
+  served: DiffOptions["served"],
+): DiffOptions {
+  const { generated, isSensitive, live, wanted } = change;
+  if (generated.length === 0) return { id, served, isSensitive };
+  // What a chart generates is usually a password or a key.
+  const secrets = new SecretValues(
+    generated.flatMap(({ path }) => [live, wanted].flatMap((each) => textAt(each, ...path) ?? [])),
+  );
+  return { id, served, isSensitive, mask: (text) => secrets.mask(text) };
+}
+
+/** A dry run keeps the fields of other managers that the real write first takes over and then removes. */
+function afterTransfer(
+  tried: JsonObject,
+  { transfer, expected }: WriteStep,
+  manager: string,
+): JsonObject {
+  const managedFields = transfer.find(({ path }) => path === "/metadata/managedFields")?.value;
+  if (managedFields === undefined) return tried;
+  const [before, after] = [tried, { metadata: { managedFields } }].map((object) =>
+    readManagerEntries(object).entries.flatMap((each) =>
+      isOwnEntry(each, manager) ? [] : [each.fields],
+    ),
+  );
+  const kept = unionAll(after ?? []);
+  const removed = findRemovedPaths(differenceSets(unionAll(before ?? []), kept), expected);
+  return withoutPlaces(
+    tried,
+    pathsOf(removed).filter((path) => nodeAt(kept, path) === undefined),
+  );
+}

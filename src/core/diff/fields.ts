@@ -1,0 +1,128 @@
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
+import { maskCredentials } from "../base/masking.ts";
+import { showPath } from "../documents/redaction.ts";
+import { type FieldDiff } from "../documents/status-document.ts";
+import { isJsonList, isJsonObject, type Json, type JsonObject, objectAt } from "../object/json.ts";
+import { kindKey, type ObjectId } from "../object/object-id.ts";
+import { pointerSegments } from "../object/pointer.ts";
+import { diffJson } from "../ownership/fields/diff.ts";
+import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { shapeOf } from "../ownership/fields/merge-shape.ts";
+import { formatPath } from "../ownership/fields/path.ts";
+
+const SECRET = "(secret)";
+
+/** Lockstep writes these itself, so they are not part of anyone's change. */
+const BOOKKEEPING: ReadonlySet<string> = new Set([
+  CONTROL_KEYS.stack,
+  CONTROL_KEYS.partOf,
+  CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
+]);
+const PREFIXES = Object.values(CONTROL_PREFIXES);
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+
+/** The fields of a Secret that hold none of its data. */
+const OPEN_IN_SECRET = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
+
+export interface DiffOptions {
+  readonly id: ObjectId;
+  /** Versions of the object from the server, whose `managedFields` tell how list items are identified. */
+  readonly served: readonly (JsonObject | undefined)[];
+  /** Any value may be secret. */
+  readonly isSensitive: boolean;
+  /** Hides known secrets in a text. */
+  readonly mask?: (text: string) => string;
+}
+
+/** The fields in which two versions of an object differ, with secrets masked. A new object has no `before`. */
+export function diffFields(
+  before: JsonObject | undefined,
+  after: JsonObject,
+  options: DiffOptions,
+): readonly FieldDiff[] {
+  const entries = options.served.flatMap((each) =>
+    each === undefined ? [] : readManagerEntries(each).entries,
+  );
+  const shape = shapeOf(entries.map(({ fields }) => fields));
+  return diffJson(contentOf(before ?? {}), contentOf(after), shape).map((difference) => {
+    const path = formatPath(difference.path);
+    // An item of a list is named by one of its values. Container names show in every pod anyway.
+    const shown = options.isSensitive
+      ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET}]`)
+      : path;
+    return {
+      path: showPath(options.mask?.(shown) ?? shown),
+      ...(difference.before === undefined
+        ? {}
+        : { before: masked(difference.before, path, options) }),
+      ...(difference.after === undefined ? {} : { after: masked(difference.after, path, options) }),
+    };
+  });
+}
+
+function contentOf(object: JsonObject): JsonObject {
+  const {
+    apiVersion: _,
+    kind: __,
+    status: ___,
+    metadata: ____,
+    ...content
+  } = withoutBookkeeping(object);
+  const {
+    labels = {},
+    annotations = {},
+    finalizers,
+    ownerReferences,
+  } = withoutBookkeeping(objectAt(object, "metadata") ?? {});
+  return {
+    ...content,
+    metadata: {
+      labels,
+      annotations,
+      ...(finalizers === undefined ? {} : { finalizers }),
+      ...(ownerReferences === undefined ? {} : { ownerReferences }),
+    },
+  };
+}
+
+/** At any depth, because pod templates carry the digests of their Secrets. */
+function withoutBookkeeping(object: JsonObject): JsonObject {
+  return Object.fromEntries(
+    Object.entries(object).flatMap(([key, value]): [string, Json][] => {
+      if (
+        BOOKKEEPING.has(key) ||
+        key === LAST_APPLIED ||
+        PREFIXES.some((each) => key.startsWith(each))
+      )
+        return [];
+      if (!isJsonObject(value)) return [[key, value]];
+      const rest = withoutBookkeeping(value);
+      return key === "annotations" && Object.keys(rest).length === 0 ? [] : [[key, rest]];
+    }),
+  );
+}
+
+function masked(value: Json, path: string, { id, isSensitive, mask }: DiffOptions): Json {
+  function maskText(text: string): string {
+    return maskCredentials(mask?.(text) ?? text);
+  }
+  const isSecret = kindKey(id) === "Secret";
+  const isHidden = isSensitive ? path !== "/spec/replicas" : isSecret && !OPEN_IN_SECRET.test(path);
+  if (!isHidden) return mapTexts(value, maskText);
+  const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
+  return showsKeys
+    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET]))
+    : SECRET;
+}
+
+function mapTexts(value: Json, map: (text: string) => string): Json {
+  if (isJsonList(value)) return value.map((each) => mapTexts(each, map));
+  if (isJsonObject(value)) {
+    return Object.fromEntries(
+      Object.entries(value).map(([key, each]) => [map(key), mapTexts(each, map)]),
+    );
+  }
+  const text = map(String(value));
+  return text === String(value) ? value : text;
+}

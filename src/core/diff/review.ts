@@ -1,0 +1,109 @@
+import { uniqueBy } from "../base/collections.ts";
+import { countText } from "../base/text.ts";
+import {
+  type BlockerStatus,
+  type ObjectStatus,
+  type StackStatus,
+} from "../documents/status-document.ts";
+import { explainHeld } from "../messages/blockers.ts";
+import { type Naming, nameObjects } from "../messages/objects.ts";
+
+/** Reasons that waiting does not end. */
+const FAILING_REASONS: ReadonlySet<string> = new Set([
+  "VersionUnsatisfiable",
+  "OwnedByOther",
+  "TargetNotFound",
+]);
+
+/** Something that would stop a sync, or a part of it. */
+export interface Failure {
+  /** An object's id, a place in a file, or empty for the whole stack. */
+  readonly where: string;
+  readonly code: string;
+  readonly message: string;
+}
+
+/** A plan as a reviewer reads it. */
+export interface Review {
+  readonly name: Naming;
+  /** In rollout order. */
+  readonly changes: readonly ObjectStatus[];
+  readonly orphans: StackStatus["orphans"];
+  readonly failures: readonly Failure[];
+  /** Markdown. */
+  readonly notes: readonly string[];
+}
+
+export function reviewPlan(status: StackStatus): Review {
+  const isValid = status.problems.length === 0;
+  return {
+    name: nameObjects(status),
+    changes: status.objects.filter(
+      ({ action }) => isValid && action !== "keep" && action !== "skip",
+    ),
+    orphans: isValid ? status.orphans : [],
+    failures: findFailures(status),
+    notes:
+      status.suspended === undefined
+        ? []
+        : ["The stack is suspended. Nothing is applied until it is resumed."],
+  };
+}
+
+function findFailures(status: StackStatus): readonly Failure[] {
+  const name = nameObjects(status);
+  const limited = status.orphans.find(({ confirm }) => confirm !== undefined);
+  return [
+    ...status.problems.map(({ where, what, expected }) => ({
+      where,
+      code: "validation",
+      message: expected === "" ? what : `${what}; expected ${expected}`,
+    })),
+    ...status.refusals.map(({ id, code, message }) => ({ where: id, code, message })),
+    ...status.objects.flatMap(({ id, blockers, conditions }) => [
+      ...blockers
+        .filter((each) => isFailing(each, id))
+        .map((each) => ({ where: id, code: each.reason, message: explainHeld(each, name) })),
+      ...conditions
+        .filter(({ type }) => type === "Deadlock")
+        .map(({ type, message }) => ({ where: id, code: type, message })),
+    ]),
+    ...(limited === undefined ? [] : [{ where: "", code: "prune-limit", message: limited.reason }]),
+  ];
+}
+
+/** A kind whose CRD comes with the same commit only waits for that CRD. */
+function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
+  return (
+    FAILING_REASONS.has(reason) ||
+    (to === id && (reason === "NotServed" || reason === "Unreadable"))
+  );
+}
+
+/** The members of a cycle all have the same error. */
+export function distinctFailures({ failures }: Review): readonly Failure[] {
+  return uniqueBy(failures, ({ where, code, message }) =>
+    code === "refused-component" || code === "Deadlock" ? message : where + message,
+  );
+}
+
+export function changeVerb({ action, diff, takesOver }: ObjectStatus): string {
+  if (diff?.isNew === true) return "create";
+  if (takesOver !== undefined) return "take over";
+  return action === "recreate" || action === "restart" || action === "revert" ? action : "change";
+}
+
+/** One line of counts, without names or values. */
+export function summarizeReview(review: Review): string {
+  const verbs = [
+    ...review.changes.map(changeVerb),
+    ...review.orphans.map(({ action }) => (action === "keep" ? "leave behind" : "prune")),
+  ];
+  const errors = distinctFailures(review).length;
+  const counts = [...new Set(verbs)].map(
+    (verb) => `${verbs.filter((each) => each === verb).length} to ${verb}`,
+  );
+  return (
+    [...(errors === 0 ? [] : [countText(errors, "error")]), ...counts].join(", ") || "no changes"
+  );
+}
