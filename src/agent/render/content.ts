@@ -3,11 +3,13 @@ import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { Selection } from "../../core/manifest/files/selection.ts";
 import { findNamedFileProblems } from "../../core/manifest/files/unread-input.ts";
 import type { LeftOut, Lint, ParsedFile, WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import { selectSource } from "./files.ts";
 import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
 export interface ContentOptions extends RenderOptions {
+  readonly source: SourcePort;
   /** The stack's folder; `.` for the repository's root. */
   readonly path: string;
   readonly reportsPath: string;

@@ -14,7 +14,7 @@ const JOBS_AT_ONCE = 32;
 const FILE_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
 
 export interface RenderOptions extends Pick<RenderContext, "helm" | "capabilities"> {
-  readonly source: SourcePort;
+  readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
   readonly cache: SourceCache;
   readonly renderers: readonly Renderer[];
   readonly defaultNamespace: string;

@@ -70,6 +70,8 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "ports" | "clu
   /** The ApplySet id for any stack name. */
   readonly setOf: (stack: string) => string;
   readonly siblings: readonly SiblingSetup[];
+  /** The other stacks that follow the same branch, including those of other tenants. */
+  readonly stacksOnBranch: readonly StackConfig[];
   readonly offerRules: OfferRules;
   readonly renderers: readonly Renderer[];
 }
@@ -152,6 +154,12 @@ export function makeSetup(
     ),
     openSibling: outside.openSibling,
     openRenderers: outside.openRenderers,
+    stacksOnBranch: config.stacks.filter(
+      ({ name, source }) =>
+        name !== stack.name &&
+        source.url === stack.source.url &&
+        source.branch === stack.source.branch,
+    ),
     offerRules: {
       people: stack.reports.people.map(compilePattern),
       offerMs: stack.reports.offerMs,

@@ -61,6 +61,11 @@ export class StackInputs {
     return this.#current;
   }
 
+  /** The inputs that the active revision was rendered with. */
+  get applied(): InputOptions {
+    return this.#active?.options ?? this.#current;
+  }
+
   /** Whether the active revision was rendered with the current inputs. */
   get areActive(): boolean {
     return this.#active?.options === this.#current;
