@@ -32,6 +32,8 @@ export interface Review {
   readonly failures: readonly Failure[];
   /** Markdown. */
   readonly notes: readonly string[];
+  /** Replaces the counts where they are not known. */
+  readonly summary?: string;
 }
 
 export function reviewPlan(status: StackStatus): Review {
@@ -95,6 +97,7 @@ export function changeVerb({ action, diff, takesOver }: ObjectStatus): string {
 
 /** One line of counts, without names or values. */
 export function summarizeReview(review: Review): string {
+  if (review.summary !== undefined) return review.summary;
   const verbs = [
     ...review.changes.map(changeVerb),
     ...review.orphans.map(({ action }) => (action === "keep" ? "leave behind" : "prune")),

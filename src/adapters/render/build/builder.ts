@@ -32,10 +32,10 @@ interface Build {
 /** Runs a program on a copy of its inputs, without the agent's environment. */
 export class Builder {
   readonly #host: Host;
-  readonly #sops: Sops;
+  readonly #sops: Pick<Sops, "decrypt">;
   readonly #queue = pLimit(BUILDS_AT_ONCE);
 
-  constructor(host: Host, sops: Sops) {
+  constructor(host: Host, sops: Pick<Sops, "decrypt">) {
     this.#host = host;
     this.#sops = sops;
   }

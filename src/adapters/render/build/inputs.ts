@@ -82,7 +82,7 @@ export class Inputs {
       .digest("hex");
   }
 
-  async load(sops: Sops): Promise<Loaded> {
+  async load(sops: Pick<Sops, "decrypt">): Promise<Loaded> {
     const files = new Map<string, Buffer>();
     const decrypted = new Map<string, Buffer>();
     const limit = pLimit(READS_AT_ONCE);

@@ -8,6 +8,7 @@ import { findReverted, isRevertAsked, planRevert, scopeOf } from "../drift/rever
 import { decideGates, findOverrides, type GateDecision } from "../gates/gates.ts";
 import { isOrphanGone, type WriteRefusal } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
+import { isOfNoChange } from "../model/plan.ts";
 import { areSourcesFresh } from "../restart/sources.ts";
 import { answerRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
@@ -24,14 +25,22 @@ import { findStop } from "./stop.ts";
 export function decideObject(item: ObjectCase, world: World): ObjectPlan {
   if (item.ended !== undefined) return describePlan(item, world, NOTHING_DECIDED);
   const stop = findStop(item, world);
-  if (stop !== undefined) return describePlan(item, world, { ...NOTHING_DECIDED, ...stop });
+  if (stop !== undefined)
+    return describePlan(item, world, withHeldStep(item, { ...NOTHING_DECIDED, ...stop }, world));
   const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, world);
   if (item.skipping.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, isAsking: drift.isAsking, isSkipped: true };
     return describePlan(item, world, skipped);
   }
   const decision = withRelease(item, decideWrites(item, drift, world), world);
-  return describePlan(item, world, answerRequest(item, decision));
+  return describePlan(item, world, withHeldStep(item, answerRequest(item, decision), world));
+}
+
+function withHeldStep(item: ObjectCase, decision: Decision, { look }: World): Decision {
+  const { step, drift, isAsking } = decision;
+  const isHeld = item.isPending && (step === undefined || isOfNoChange(step));
+  if (look.isOnlyLook !== true || isAsking || !isHeld) return decision;
+  return { ...decision, heldStep: planStep(item, { ...changeOf(item), drift, after: [] }, look) };
 }
 
 /** A write takes along what is to be released; without one it is given up by itself. No gate holds that: no value changes. */
