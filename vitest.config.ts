@@ -25,7 +25,8 @@ const CONTROL_PLANE = {
 };
 
 /** The CLI tests that need neither a real cluster nor kubectl. */
-const STANDALONE_CLI = "test/cli/{arguments,confirm-prune,demo,embedded-trouble,validate}.test.ts";
+const STANDALONE_CLI =
+  "test/cli/{arguments,confirm-prune,demo,embedded-trouble,github-app,validate}.test.ts";
 
 /** Its sync of 1,000 field managers comes close to its time limit even on an idle machine. */
 const RUNS_ALONE = "test/acceptance/ownership/transfer-limits.test.ts";

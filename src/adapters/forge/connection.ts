@@ -1,6 +1,10 @@
 import { resolve } from "node:path";
 import { ForgeError } from "../../core/base/errors.ts";
-import type { PullRequestConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type {
+  GitHubAppConfig,
+  PullRequestConfig,
+  StackConfig,
+} from "../../core/config/agent-config.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
 import { TokenFile } from "../files/token-file.ts";
@@ -8,6 +12,7 @@ import { openOfferBranch } from "../git/branches/proposal-branch.ts";
 import type { Committer, SignCommit } from "../git/store/commit-writer.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
 import { createGitHubForge, gitHubHeaders } from "./github.ts";
+import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
 
@@ -42,13 +47,28 @@ const FORGES = {
 /** The forge of a stack's pull request; nothing is requested yet. */
 export function openForge(config: PullRequestConfig, surroundings: ForgeSurroundings): ForgePort {
   const { api, repository } = config;
-  const { configFolder, httpsProxy, noProxy } = surroundings;
   const { create, headersOf } = FORGES[config.forge];
-  const access: ForgeAccess = {
+  const readToken = tokenReader(config, surroundings);
+  return create(new ForgeHttp({ ...accessOf(config, surroundings), readToken, headersOf }), {
     api,
     repository,
-    readToken: tokenReader(config, surroundings),
-    headersOf,
+  });
+}
+
+/** Nothing is read or requested yet. */
+export function openGitHubApp(config: GitHubAppConfig, surroundings: ForgeSurroundings): GitHubApp {
+  const privateKeyFile = resolve(surroundings.configFolder, config.privateKeyFile);
+  return new GitHubApp({ ...accessOf(config, surroundings), appId: config.appId, privateKeyFile });
+}
+
+function accessOf(
+  config: PullRequestConfig | GitHubAppConfig,
+  surroundings: ForgeSurroundings,
+): Omit<ForgeAccess, "readToken" | "headersOf"> {
+  const { configFolder, httpsProxy, noProxy } = surroundings;
+  return {
+    api: config.api,
+    repository: config.repository,
     caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
     httpsProxy,
     noProxy,
@@ -56,13 +76,17 @@ export function openForge(config: PullRequestConfig, surroundings: ForgeSurround
     limits: { ...LIMITS, ...surroundings.limits },
     now: surroundings.now ?? Date.now,
   };
-  return create(new ForgeHttp(access), { api, repository });
 }
 
 function tokenReader(
-  { tokenFile, tokenEnv }: PullRequestConfig,
-  { configFolder, token }: ForgeSurroundings,
+  { tokenFile, tokenEnv, githubApp }: PullRequestConfig,
+  surroundings: ForgeSurroundings,
 ): () => Promise<string> {
+  const { configFolder, token } = surroundings;
+  if (githubApp !== undefined) {
+    const app = openGitHubApp(githubApp, surroundings);
+    return async () => await app.readToken();
+  }
   if (tokenFile !== undefined) {
     const file = new TokenFile(resolve(configFolder, tokenFile));
     return async () => await file.read();

@@ -164,13 +164,20 @@ export interface PullRequestConfig {
   readonly repository: string;
   /** Named by the cluster and the stack; nobody else's. */
   readonly branch: string;
-  /** One of the two is there. */
+  /** One of the three is there. */
+  readonly githubApp?: GitHubAppConfig | undefined;
   readonly tokenFile: string | undefined;
   readonly tokenEnv: string | undefined;
   readonly caFile: string | undefined;
   readonly labels: readonly string[];
   /** RBAC and admission webhooks are offered, too. */
   readonly includeRights: boolean;
+}
+
+/** `source.githubApp`, with the repository on which the app is installed. */
+export interface GitHubAppConfig extends Pick<PullRequestConfig, "api" | "repository" | "caFile"> {
+  readonly appId: number;
+  readonly privateKeyFile: string;
 }
 
 /** An entry of `health`; each kind is there once. */
@@ -209,6 +216,7 @@ export interface WrittenIgnoreRule {
 export interface SourceConfig extends SourceRef {
   /** An HTTPS or SSH URL, or a folder (bare or not) relative to the config file. */
   readonly url: string;
+  readonly githubApp?: GitHubAppConfig | undefined;
   readonly sshKeyFile?: string | undefined;
   readonly knownHostsFile?: string | undefined;
   /** When set, only commits signed by a key in this file are read. */

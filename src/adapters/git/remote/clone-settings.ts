@@ -18,6 +18,8 @@ export interface RepositorySurroundings {
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
+  /** Used only for a source that sets `githubApp`. */
+  readonly githubApp?: { readGitToken(): Promise<string> } | undefined;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
   /** The value of `NODE_EXTRA_CA_CERTS`. */
@@ -55,7 +57,7 @@ export function openTransport(
   surroundings: RepositorySurroundings,
   limits: GitLimits,
 ): Transport {
-  const { configFolder, token, ...outside } = surroundings;
+  const { configFolder, token, githubApp, ...outside } = surroundings;
   const shared = { ...outside, ...limits, url: source.url };
   const address = parseSshAddress(source.url);
   if (address !== undefined) {
@@ -70,7 +72,10 @@ export function openTransport(
     ...shared,
     username: source.username,
     tokenEnv: source.tokenEnv,
-    readToken: tokenReader(source, configFolder, token),
+    readToken:
+      source.githubApp && githubApp
+        ? async () => await githubApp.readGitToken()
+        : tokenReader(source, configFolder, token),
     caFile: source.caFile && resolve(configFolder, source.caFile),
   });
 }

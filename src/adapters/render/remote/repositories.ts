@@ -100,6 +100,7 @@ export class Repositories {
         username,
         tokenFile,
         tokenEnv,
+        githubApp: credentials === source ? source.githubApp : undefined,
         caFile,
         sshKeyFile,
         knownHostsFile,

@@ -2,15 +2,10 @@ import type { Parsed, Problem } from "../../base/problem.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
 import { expandReference } from "../../graph/associations/catalogue.ts";
 import type { Lint } from "../../manifest/manifest.ts";
-import type {
-  AgentConfig,
-  HooksConfig,
-  PullRequestConfig,
-  StackConfig,
-  WrittenIgnoreRule,
-} from "../agent-config.ts";
-import { adoptBranchOf, fillBranch } from "../values/git.ts";
+import type { AgentConfig, HooksConfig, StackConfig, WrittenIgnoreRule } from "../agent-config.ts";
+import { fillBranch } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
+import { normaliseGitHubApp, normalisePullRequest } from "./forge.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
 import { type WrittenConfig, writtenConfig } from "./schema.ts";
@@ -76,6 +71,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     renamedFrom: written.renamedFrom,
     source: {
       ...source,
+      githubApp: normaliseGitHubApp(written),
       username: source.username,
       tokenFile: source.tokenFile,
       tokenEnv: source.tokenEnv,
@@ -131,15 +127,18 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     notifications: written.notifications,
     fights: normaliseFights(written.fights),
     secrets: normaliseSecrets(written.secrets),
-    reports: normaliseReports(reports, { cluster, stack: written.name }),
+    reports: {
+      ...normaliseReports(reports, { cluster, stack: written.name }),
+      pullRequest: normalisePullRequest(written, cluster),
+    },
   };
 }
 
 function normaliseReports(
   written: WrittenStack["reports"],
   names: { readonly cluster: string; readonly stack: string },
-): StackConfig["reports"] {
-  const { path, branch, every, offer, people, author, trailers, pullRequest } = written;
+): Omit<StackConfig["reports"], "pullRequest"> {
+  const { path, branch, every, offer, people, author, trailers } = written;
   return {
     path,
     branch: fillBranch(branch, names),
@@ -149,18 +148,7 @@ function normaliseReports(
     author,
     trailers,
     signingKeyFile: written.signingKeyFile,
-    pullRequest: normalisePullRequest(pullRequest, names),
   };
-}
-
-function normalisePullRequest(
-  written: WrittenStack["reports"]["pullRequest"],
-  names: { readonly cluster: string; readonly stack: string },
-): PullRequestConfig | undefined {
-  if (written === undefined) return undefined;
-  // Left out and not there are the same.
-  const { tokenFile, tokenEnv, caFile } = written;
-  return { ...written, tokenFile, tokenEnv, caFile, branch: adoptBranchOf(names) };
 }
 
 /** References become associations. */

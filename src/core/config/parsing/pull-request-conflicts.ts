@@ -1,5 +1,6 @@
 import { type Json, objectAt, type Step, textAt, valueAt } from "../../object/json.ts";
-import { isRemoteUrl } from "../../source/address.ts";
+import { isRemoteUrl, isSshUrl } from "../../source/address.ts";
+import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
 
 interface PullRequestFault {
@@ -17,19 +18,73 @@ export function findPullRequestFaults(
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
     const mine = branches[index];
-    if (section === undefined || mine === undefined) return [];
+    if (section === undefined || mine === undefined) return findAppFaults(stack, index);
     return [
       ...findSourceFaults(stack, index),
-      ...findTokenFaults(section, index),
-      ...findRepositoryFaults(section, index),
+      ...findAppFaults(stack, index),
+      ...findTokenFaults(stack, index),
+      ...findRepositoryFaults(stack, index),
       ...findBranchFaults(mine, branches),
     ];
   });
 }
 
+function addressOf(stack: Json): ForgeAddress {
+  const section = objectAt(stack, "reports", "pullRequest");
+  const implied = hasSourceKey(stack, "githubApp") ? "github" : undefined;
+  return inferForge(textAt(stack, "source", "url") ?? "", {
+    forge: FORGES.find((each) => each === textAt(section, "forge")) ?? implied,
+    api: textAt(section, "api"),
+    repository: textAt(section, "repository"),
+  });
+}
+
+function hasSourceKey(stack: Json, ...keys: readonly string[]): boolean {
+  return keys.some((key) => valueAt(stack, "source", key) !== undefined);
+}
+
+function findAppFaults(stack: Json, index: number): readonly PullRequestFault[] {
+  function fault(what: string, expected: string): readonly PullRequestFault[] {
+    const path = ["stacks", index, "source", "githubApp"];
+    return [{ path, what: `stacks[${index}].source.githubApp ${what}`, expected }];
+  }
+  if (!hasSourceKey(stack, "githubApp")) return [];
+  if (hasSourceKey(stack, "tokenFile", "tokenEnv"))
+    return fault("cannot be combined with a token in source", "only one of them");
+  const { forge, api, repository } = addressOf(stack);
+  if (forge !== "github") return fault("works only with GitHub", "a token instead");
+  if (objectAt(stack, "reports", "pullRequest") !== undefined) return [];
+  return api === undefined ||
+    repository === undefined ||
+    isSshUrl(textAt(stack, "source", "url") ?? "")
+    ? fault("needs the HTTPS URL of a repository", "https://host/owner/name in source.url")
+    : [];
+}
+
+const EXPECTED = {
+  forge: "gitea, github or gitlab",
+  api: "the base URL of the forge's API",
+  repository: "the path on the forge, such as team/stack",
+};
+
+function findMissingKeys(stack: Json, index: number): readonly PullRequestFault[] {
+  const address = addressOf(stack);
+  // The other two usually follow from the forge.
+  const keys: readonly (keyof ForgeAddress)[] =
+    address.forge === undefined ? ["forge"] : ["api", "repository"];
+  return keys
+    .filter((key) => (address[key] ?? valueAt(stack, "reports", "pullRequest", key)) === undefined)
+    .map((key) => ({
+      path: pathOf(index),
+      what: `${nameOf(index)}.${key} is missing, and cannot be inferred from source.url`,
+      expected: EXPECTED[key],
+    }));
+}
+
 function findSourceFaults(stack: Json, index: number): readonly PullRequestFault[] {
   const url = textAt(stack, "source", "url");
-  if (url === undefined || isRemoteUrl(url)) return [];
+  if (url === undefined) return [];
+  if (isRemoteUrl(url)) return findMissingKeys(stack, index);
   return [
     {
       path: pathOf(index),
@@ -39,7 +94,8 @@ function findSourceFaults(stack: Json, index: number): readonly PullRequestFault
   ];
 }
 
-function findTokenFaults(section: Json, index: number): readonly PullRequestFault[] {
+function findTokenFaults(stack: Json, index: number): readonly PullRequestFault[] {
+  const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
   if (hasFile && hasVariable) {
@@ -51,7 +107,11 @@ function findTokenFaults(section: Json, index: number): readonly PullRequestFaul
       },
     ];
   }
-  if (hasFile || hasVariable) return [];
+  if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
+  const isSameServer =
+    textAt(section, "api") === undefined ||
+    isApiOfSource(textAt(stack, "source", "url") ?? "", addressOf(stack));
+  if (isSameServer && hasSourceKey(stack, "tokenFile", "tokenEnv")) return [];
   return [
     {
       path: pathOf(index),
@@ -61,9 +121,9 @@ function findTokenFaults(section: Json, index: number): readonly PullRequestFaul
   ];
 }
 
-function findRepositoryFaults(section: Json, index: number): readonly PullRequestFault[] {
-  const depth = textAt(section, "repository")?.split("/").length ?? 2;
-  const forge = textAt(section, "forge");
+function findRepositoryFaults(stack: Json, index: number): readonly PullRequestFault[] {
+  const { forge, repository } = addressOf(stack);
+  const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
   return [
     {

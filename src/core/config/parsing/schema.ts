@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
+import { FORGES } from "../values/forge-address.ts";
 import {
   checkBranch,
   checkEmail,
@@ -96,6 +97,10 @@ const source = section({
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),
   caFile: plain.optional(),
+  githubApp: section({
+    appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+    privateKeyFile: plain,
+  }).optional(),
   sshKeyFile: plain.optional(),
   knownHostsFile: plain.optional(),
   verify: section({ keysFile: plain }).optional(),
@@ -215,9 +220,9 @@ const secrets = section({
 });
 
 const pullRequest = section({
-  forge: z.enum(["gitea", "github", "gitlab"]),
-  api: text(checkForgeApi),
-  repository: text(checkForgeRepository),
+  forge: z.enum(FORGES).optional(),
+  api: text(checkForgeApi).optional(),
+  repository: text(checkForgeRepository).optional(),
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),
   caFile: plain.optional(),

@@ -1,0 +1,106 @@
+import { createPrivateKey } from "node:crypto";
+import { ForgeError, SourceError } from "../../core/base/errors.ts";
+import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import { TokenFile } from "../files/token-file.ts";
+import { gitHubHeaders } from "./github.ts";
+import { type ForgeAccess, ForgeHttp, type ForgeQuestion } from "./http.ts";
+
+/** A token lasts an hour. Renewing it early also replaces one that was revoked, or lacks a newly granted permission. */
+const REUSE_MS = 600_000;
+
+const RETRY_MS = 5_000;
+
+const ADVICE: ReadonlyMap<number, string> = new Map([
+  [401, "check source.githubApp.appId, the private key and the system clock"],
+  [403, "check that its installation is not suspended"],
+  [404, "install the app on the repository"],
+]);
+
+interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf"> {
+  readonly appId: number;
+  readonly privateKeyFile: string;
+}
+
+/** Installation tokens of a GitHub App. They are requested through our own client, for its proxy, CA and limits. */
+export class GitHubApp {
+  readonly #access: AppAccess;
+  #token: Promise<string> | undefined;
+  #renewAtMs = 0;
+
+  constructor(access: AppAccess) {
+    this.#access = access;
+  }
+
+  /** @throws {ForgeError} */
+  async readToken(): Promise<string> {
+    const nowMs = this.#access.now();
+    if (this.#token === undefined || nowMs >= this.#renewAtMs) {
+      this.#renewAtMs = nowMs + REUSE_MS;
+      this.#token = this.#requestToken();
+    }
+    return await this.#token;
+  }
+
+  /** @throws {SourceError} */
+  async readGitToken(): Promise<string> {
+    try {
+      return await this.readToken();
+    } catch (error) {
+      if (!(error instanceof ForgeError)) throw error;
+      const code = error.retry === "after-wait" ? "unreachable" : "unauthorized";
+      throw new SourceError(code, error.message, error);
+    }
+  }
+
+  async #requestToken(): Promise<string> {
+    const { api, repository, now } = this.#access;
+    const http = new ForgeHttp({
+      ...this.#access,
+      headersOf: gitHubHeaders,
+      readToken: async () => await this.#signJwt(),
+    });
+    try {
+      const installation = await this.#ask(http, "GET", `/repos/${repository}/installation`);
+      const path = `/app/installations/${numberAt(installation, "id") ?? 0}/access_tokens`;
+      const token = textAt(await this.#ask(http, "POST", path), "token");
+      if (token !== undefined) return token;
+      throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
+    } catch (error) {
+      const askedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
+      this.#renewAtMs = askedMs ?? now() + RETRY_MS;
+      throw error;
+    } finally {
+      await http.close();
+    }
+  }
+
+  async #ask(http: ForgeHttp, method: ForgeQuestion["method"], path: string): Promise<Json> {
+    const { api, repository, appId } = this.#access;
+    const question = { method, path, action: `authenticate GitHub App ${appId}` };
+    const answer = await http.send(question);
+    const advice = ADVICE.get(answer.status);
+    if (advice === undefined || http.refusalOf(answer, question).code === "rate-limited") {
+      return http.expect(answer, question);
+    }
+    throw new ForgeError(
+      "unauthorized",
+      `${api}: ${repository}: cannot ${question.action} (${answer.status}: ${answer.said}): ${advice}`,
+    );
+  }
+
+  async #signJwt(): Promise<string> {
+    const { appId, privateKeyFile, now } = this.#access;
+    const { default: sign } = await import("universal-github-app-jwt");
+    const pem = await new TokenFile(privateKeyFile, "the GitHub App's private key").read();
+    try {
+      // GitHub issues PKCS #1 keys, and the library signs with PKCS #8.
+      const privateKey = String(createPrivateKey(pem).export({ type: "pkcs8", format: "pem" }));
+      return (await sign({ id: appId, privateKey, now: Math.floor(now() / 1_000) })).token;
+    } catch {
+      throw new ForgeError(
+        "unauthorized",
+        `${privateKeyFile} is not an RSA private key: set source.githubApp.privateKeyFile to the PEM file from the app's settings`,
+      );
+    }
+  }
+}

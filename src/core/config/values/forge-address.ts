@@ -1,0 +1,70 @@
+import { parseSshAddress } from "../../source/address.ts";
+import type { PullRequestConfig } from "../agent-config.ts";
+import type { Checked } from "./checked.ts";
+import { checkForgeApi, checkForgeRepository } from "./pull-request.ts";
+
+type Forge = PullRequestConfig["forge"];
+
+export interface ForgeAddress {
+  readonly forge?: Forge | undefined;
+  readonly api?: string | undefined;
+  readonly repository?: string | undefined;
+}
+
+export const FORGES = ["gitea", "github", "gitlab"] as const;
+
+const HOSTED: readonly { readonly host: RegExp; readonly forge: Forge; readonly api: string }[] = [
+  { host: /^(?:ssh\.|www\.)?github\.com$/, forge: "github", api: "https://api.github.com" },
+  { host: /^[\w-]+\.ghe\.com$/, forge: "github", api: "https://api.$&" },
+  { host: /^(?:altssh\.)?gitlab\.com$/, forge: "gitlab", api: "https://gitlab.com/api/v4" },
+  { host: /^(?:codeberg\.org|gitea\.com)$/, forge: "gitea", api: "https://$&/api/v1" },
+];
+
+const API_PATHS = { gitea: "/api/v1", github: "/api/v3", gitlab: "/api/v4" };
+
+/** Fills in what a repository's URL makes clear. Written settings take precedence. */
+export function inferForge(url: string, written: ForgeAddress): ForgeAddress {
+  const { host, origin, path } = splitUrl(url);
+  const hosted = HOSTED.find((each) => each.host.test(host));
+  const named = host.replace(/^forgejo\./, "gitea.");
+  const forge =
+    written.forge ?? hosted?.forge ?? FORGES.find((each) => named.startsWith(`${each}.`));
+  if (forge === undefined) return written;
+  // A forge may be served below a path. On GitLab that looks like a group, unless `api` says otherwise.
+  const prefix =
+    forge === "gitlab"
+      ? splitUrl(written.api ?? "").path.replace(/\/api\/v4$/, "")
+      : path.split("/").slice(0, -2).join("/");
+  const isBelow = origin !== "" && path.startsWith(`${prefix}/`);
+  const repository = checkForgeRepository(path.slice(isBelow ? prefix.length + 1 : 1));
+  // Other SSH hosts give no valid URL here. They may be aliases, which must not receive a token.
+  const api = checkForgeApi(
+    hosted ? host.replace(hosted.host, hosted.api) : origin + prefix + API_PATHS[forge],
+  );
+  return {
+    forge,
+    api: written.api ?? validValue(api),
+    repository: written.repository ?? validValue(repository),
+  };
+}
+
+/** Whether the API belongs to the repository's server, so that the source's token may be sent to it. */
+export function isApiOfSource(url: string, { forge, api }: ForgeAddress): boolean {
+  const own = inferForge(url, { forge }).api;
+  return own !== undefined && splitUrl(own).origin === splitUrl(api ?? "").origin;
+}
+
+/** `origin` is empty for SSH. `path` starts with a slash, and has no `.git`. */
+function splitUrl(url: string): Readonly<Record<"origin" | "host" | "path", string>> {
+  const [, origin = "", host = "", path = ""] = /^(https?:\/\/([^/]+))(.*)$/i.exec(url) ?? [];
+  const parts = parseSshAddress(url) ?? { host, path };
+  return {
+    origin: origin.toLowerCase(),
+    host: parts.host.toLowerCase().replace(/:443$/, ""),
+    path: parts.path.replace(/^\/*/, "/").replace(/(?:\.git)?\/*$/, ""),
+  };
+}
+
+function validValue(checked: Checked<string>): string | undefined {
+  return checked.ok ? checked.value : undefined;
+}
