@@ -62,7 +62,7 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
 }
 
 test.concurrent(
-  "three replicas share 30 stacks, with one writer each through SIGKILL and SIGSTOP",
+  "B15: three replicas share 30 stacks, with one writer each through SIGKILL and SIGSTOP",
   LONG,
   async (context) => {
     const set = await openReplicaSet(context);

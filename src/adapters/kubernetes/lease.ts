@@ -9,8 +9,18 @@ import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
 
 /** How long a Lease is ours without a sign of life. */
 const DURATION_SECONDS = 15;
-/** We stop writing well before others may start: clocks run at the same speed, but writes take time. */
-const RENEW_WITHIN_MS = 10_000;
+/** We stop writing this long after the start of our last successful renewal. */
+const RENEW_WITHIN_MS = 8_000;
+
+/** Between a holder's last write and its successor's first: clocks run at the same speed, but writes take time. */
+const SAFETY_MARGIN_MS = 5_000;
+
+/**
+ * `<milliseconds> <holder>`: the holder's promise to stop writing. It lets a successor, which sees each renewal a little late,
+ * still take over within the Lease's duration. It names the holder because older versions leave it in place without keeping it.
+ */
+const RENEW_DEADLINE = "lockstep.dev/renew-deadline";
+
 const TRIES_MAX = 3;
 /** Leaves time for another attempt before the Lease expires. */
 const TIMEOUT_MS = 7_000;
@@ -39,7 +49,7 @@ interface Observation {
 
 /**
  * One `Lease` (coordination.k8s.io/v1) per name, by the rules of client-go's leader election: guarded by resource
- * version, expired when it did not change for its duration as seen from here.
+ * version, expired when it did not change, as seen from here, until well after its holder must have stopped writing.
  *
  * @see https://kubernetes.io/docs/concepts/architecture/leases/
  */
@@ -149,6 +159,9 @@ export class KubernetesLease implements LeasePort {
     const known = this.#observed.get(name);
     const atMs = known?.record === record ? known.atMs : this.#options.clock.now();
     this.#observed.set(name, { record, atMs });
+    const [, deadlineMs, holder] =
+      /^(\d+) (.+)$/.exec(textAt(lease, "metadata", "annotations", RENEW_DEADLINE) ?? "") ?? [];
+    if (holder === holderOf(lease)) return atMs + Number(deadlineMs) + SAFETY_MARGIN_MS;
     return atMs + (numberAt(spec, "leaseDurationSeconds") ?? DURATION_SECONDS) * 1_000;
   }
 
@@ -161,6 +174,10 @@ export class KubernetesLease implements LeasePort {
     }
     const acquireTime = textAt(lease, "spec", "acquireTime");
     return acquireTime === undefined ? spec : { ...spec, acquireTime };
+  }
+
+  #annotations(): JsonObject {
+    return { [RENEW_DEADLINE]: `${RENEW_WITHIN_MS} ${this.#options.holder}` };
   }
 
   #freshSpec(): JsonObject {
@@ -193,14 +210,21 @@ export class KubernetesLease implements LeasePort {
       body: {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
-        metadata: { name, namespace },
+        metadata: {
+          name,
+          namespace,
+          ...("holderIdentity" in spec && { annotations: this.#annotations() }),
+        },
         spec,
       },
     });
   }
 
   async #patch(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiAnswer> {
-    return this.#merge(name, { metadata: { resourceVersion: resourceVersionOf(lease) }, spec });
+    return this.#merge(name, {
+      metadata: { resourceVersion: resourceVersionOf(lease), annotations: this.#annotations() },
+      spec,
+    });
   }
 
   async #merge(name: string, body: JsonObject): Promise<ApiAnswer> {

@@ -2,7 +2,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { Membership } from "./membership.ts";
 
-/** How long a free Lease is left to the other replicas. Each of them tries twice in this time. */
+/** How long a free Lease is left to the other replicas. */
 const VACANCY_MS_MAX = 12_000;
 /** The pause in hand-overs after the other replicas left a stack without a leader. */
 const BACKOFF_MS = 300_000;

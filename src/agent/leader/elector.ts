@@ -5,8 +5,11 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { orWarning } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 
-/** A third of the Lease's 15 seconds. */
-const RENEW_MS = 5_000;
+/** Half of the time for which a renewal allows writes. */
+const RENEW_MS = 4_000;
+
+/** A standby counts the expiry from when it sees a renewal, so it reads this often while one is due. */
+const POLL_MS = 1_000;
 /** After a failed renewal, while the Lease still lasts. */
 const RETRY_MS = 1_000;
 
@@ -30,6 +33,7 @@ export class LeaderElector {
   readonly #options: ElectorOptions;
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
+  #otherExpiresAtMs = Number.POSITIVE_INFINITY;
   #term = 0;
   #nextAttemptMs = RENEW_MS;
 
@@ -72,7 +76,10 @@ export class LeaderElector {
     this.#nextAttemptMs = RENEW_MS;
     if (state.kind === "taken") {
       const leftMs = state.expiresAtMs - this.#options.clock.now();
-      if (state.holder !== "" && leftMs > 0) this.#nextAttemptMs = Math.min(leftMs + 10, RENEW_MS);
+      const isRenewed = leftMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
+      this.#otherExpiresAtMs = state.expiresAtMs;
+      this.#nextAttemptMs = isRenewed ? RENEW_MS - POLL_MS : POLL_MS;
+      if (leftMs > 0) this.#nextAttemptMs = Math.min(leftMs + 10, this.#nextAttemptMs);
       this.#otherHolder = state.holder === "" ? NEXT_HOLDER : state.holder;
       this.#stepDown();
       return;

@@ -13,24 +13,24 @@ import { eventually } from "../../support/runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../../support/time/system-ports.ts";
 
 describeReal("LeasePort on a real API server", () => {
-  test("the first holder keeps it while it renews; another takes it only after it stood still for 15 s", async () => {
+  test("the first holder keeps it while it renews; another takes it only after it stood still for 13 s", async () => {
     const namespace = await freshNamespace();
     const clock = new MovedClock();
     const first = await connectTestCluster({ namespace, holder: "first", clock });
     const second = await connectTestCluster({ namespace, holder: "second", clock });
 
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 10 s");
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 15 s");
+    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
+    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
     clock.move(9_000);
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 10 s");
+    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
     clock.move(9_000);
     // A change was seen: the time runs from here, whatever the other's clock says.
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 15 s");
-    clock.move(14_900);
+    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
+    clock.move(12_900);
     expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 0.1 s");
     clock.move(200);
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("held, renew within 10 s");
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("taken by second for 15 s");
+    expect(brief(await second.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
+    expect(brief(await first.lease.hold("shop"), clock)).toBe("taken by second for 13 s");
     expect(briefLease(await readLease(namespace))).toBe("second 15 s 1 transition(s)");
   });
 

@@ -44,7 +44,7 @@ test.each([true, false])(
 );
 
 test("a single pass that loses its Lease writes nothing and says why", async () => {
-  expect(await syncSlowly(true, 15_000)).toEqual([
+  expect(await syncSlowly(true, 16_000)).toEqual([
     expect.stringContaining("lost its Lease"),
     "absent",
     "not released",
