@@ -15,6 +15,7 @@ import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
 import { openForge, openOffers } from "./adapters/forge/connection.ts";
 import { NO_REPORT_BRANCH } from "./adapters/git/branches/no-report-branch.ts";
+import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openLedger } from "./adapters/git/branches/report-branch.ts";
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
@@ -285,6 +286,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
         ...surroundings,
         forgeToken: tokenOf(stack.reports.pullRequest),
       }),
+      promotion: stack.promote && openPromotion(stack.source, surroundings),
       external: createExternal({ findServer }),
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommits(log) : log,

@@ -13,6 +13,7 @@ import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
 import { syncStacks } from "./commands/sync.ts";
 import { validateManifests } from "./commands/validate.ts";
+import { waitForStacks } from "./commands/wait.ts";
 import { loadConfig } from "./context/config.ts";
 import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
 import type { Outside } from "./context/outside.ts";
@@ -91,6 +92,8 @@ async function runOnStacks(
       return keepRunning(command, loaded, outside);
     case "status":
       return showStatus(command, loaded, outside);
+    case "wait":
+      return waitForStacks(command, loaded, outside);
     case "drift":
       return showDrift(command, loaded, outside);
     case "graph":

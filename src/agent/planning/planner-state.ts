@@ -13,6 +13,7 @@ import type { Planner } from "../../core/plan/planner.ts";
 import { findHolders } from "../../core/status/waits.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../cache/revision-index.ts";
+import type { StackDependencies } from "../order/dependencies.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -36,6 +37,7 @@ interface Parts extends QueryParts {
   readonly source: SourceTracker;
   readonly state: StateStore;
   readonly siblings: Siblings;
+  readonly dependencies: StackDependencies;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
   readonly planner: Pick<Planner, "plan">;
@@ -118,6 +120,12 @@ export class PlannerState {
           ),
         ]);
         this.#add(answers, slow);
+        if (plan.questions.some(({ ask }) => ask === "stacks")) {
+          look = {
+            ...look,
+            stackWaits: await this.#parts.dependencies.read(active.desired, options.isOnlyLook),
+          };
+        }
         if (external.size > 0) {
           look = { ...look, external: new Map([...look.external, ...external]) };
         }
@@ -211,6 +219,7 @@ export class PlannerState {
       isOnlyLook: options.isOnlyLook,
       isSuspended: state.suspension !== undefined,
       siblings: siblings.describe(cache.orphans),
+      stackWaits: this.#parts.dependencies.begin(desired),
       confirmedPrune: active.confirmsPrune
         ? desired.revision
         : await this.#checkConfirmation(content.confirmedPrune),

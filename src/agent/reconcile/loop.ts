@@ -55,6 +55,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     await Promise.all([
       fetched.then(async () => fetchLoop(stack, signal)),
       fetched.then(async () => passLoop(stack, options, signal)).finally(end),
+      // A sync ends with the rollout, so it cannot watch a commit stay healthy.
+      options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
       lease &&
         elector.repeat(async () => {

@@ -11,6 +11,9 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
 import { LeaderElector } from "../leader/elector.ts";
+import { StackDependencies } from "../order/dependencies.ts";
+import { OtherStacks } from "../order/other-stacks.ts";
+import { Promoter } from "../order/promoter.ts";
 import { PlannerState } from "../planning/planner-state.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { PullRequestPublisher } from "../publish/pull-requests.ts";
@@ -20,7 +23,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { SlowRequests } from "../runtime/slow-requests.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
-import type { StackRegistry, Waits } from "../siblings/registry.ts";
+import { StackRegistry, type Waits } from "../siblings/registry.ts";
 import { Siblings } from "../siblings/siblings.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
@@ -75,6 +78,9 @@ export class Reconciler {
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
   readonly siblings: Siblings;
+  readonly otherStacks: OtherStacks;
+  readonly dependencies: StackDependencies;
+  readonly promoter: Promoter;
   readonly planning: PlannerState;
   readonly executor: Executor;
   readonly reports: ReportPublisher;
@@ -122,7 +128,11 @@ export class Reconciler {
         queue.requestPass();
       },
     });
+    this.otherStacks = new OtherStacks(setup, registry, planAlone);
+    this.dependencies = new StackDependencies(this, registry);
+    this.promoter = new Promoter(this);
     this.planning = new PlannerState(setup, {
+      dependencies: this.dependencies,
       cache,
       queue,
       requests,
@@ -152,6 +162,7 @@ export class Reconciler {
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
+    if (this.dependencies.isWaiting) return false;
     if (this.planning.memory.isRetryingAfterPrune(this.setup.ports.clock.now())) return false;
     return (
       source.tip !== "" &&
@@ -206,6 +217,7 @@ export class Reconciler {
       outcome: this.errors.has("cluster") ? "refusal" : outcomeOf(status),
       durationMs,
     });
+    this.promoter.notePass();
     this.#registry.notePass(stack, waits);
     return { ...result, status, startedAtMs, durationMs };
   }
@@ -238,6 +250,7 @@ export class Reconciler {
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
     this.commitStatuses.restore(content.revision);
+    this.promoter.restore(status?.promotion);
     this.#restoredTerm = term;
   }
 
@@ -264,6 +277,8 @@ export class Reconciler {
       ports.offers?.forge,
       ports.offers?.branch,
       this.siblings,
+      this.dependencies,
+      ports.promotion,
     ];
     await Promise.all(open.map(async (each) => each?.close()));
   }
@@ -319,7 +334,7 @@ export class Reconciler {
       drifts: plan.active.flatMap(({ drifts }) => drifts),
       requeues: execution.isMoving || plan.active.some(({ isUnsettled }) => isUnsettled),
       requeueAtMs: this.#nextTime(plan.lookAgainAtMs),
-      waits: findWaits(plan, planned.look),
+      waits: findWaits(plan, planned.look, this.dependencies.awaited),
     };
   }
 
@@ -343,11 +358,21 @@ export class Reconciler {
       Date.parse(this.state.suspension?.until ?? ""),
       ...this.planning.memory.retryTimesMs,
     ].filter((atMs) => atMs > nowMs);
-    const first = [plannedMs, retryAtMs, ...future].reduce<number>(
+    const first = [plannedMs, retryAtMs, this.dependencies.retryAtMs, ...future].reduce<number>(
       (earliest, atMs) => Math.min(earliest, atMs ?? Infinity),
       Infinity,
     );
     return first === Infinity ? undefined : first;
+  }
+}
+
+async function planAlone(setup: StackSetup): Promise<StackStatus> {
+  const stack = new Reconciler(setup, new StackRegistry());
+  try {
+    await stack.source.fetch();
+    return (await stack.pass({ isPreview: true })).status;
+  } finally {
+    await stack.close();
   }
 }
 
@@ -356,9 +381,12 @@ function outcomeOf({ inSync, problems }: StackStatus): "in-sync" | "problem" | "
   return problems.length > 0 ? "problem" : "out-of-sync";
 }
 
-function findWaits(plan: Plan, look: Look): Waits {
+function findWaits(plan: Plan, look: Look, dependencies: readonly string[]): Waits {
   const orphans = plan.orphans.flatMap(({ ref, waits }) =>
     waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
   );
-  return { stacks: findAwaited(plan, look), orphans: new Map(orphans) };
+  return {
+    stacks: new Set([...findAwaited(plan, look), ...dependencies]),
+    orphans: new Map(orphans),
+  };
 }

@@ -4,11 +4,13 @@ import { objectKey } from "../../core/object/object-id.ts";
 import { describeDeclined } from "../../core/offer/tracking.ts";
 import type { Look } from "../../core/plan/model/look.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
+import { assessRollout } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/status/summary.ts";
 import { findLeftFights } from "../../core/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { Promoter } from "../order/promoter.ts";
 import type { PlannerState } from "../planning/planner-state.ts";
 import type { PullRequestPublisher } from "../publish/pull-requests.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -24,6 +26,7 @@ interface Parts {
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors">;
   readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
+  readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
 }
 
@@ -47,13 +50,14 @@ export class StatusTracker {
   }
 
   /** Continues from a stored status, which says since when each condition has held. */
-  restore(stored: StackStatus): void {
+  restore({ rollout: _, ...stored }: StackStatus): void {
     this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 
   /** For a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    this.#current = reuse(this.#current, { ...this.#current, ...details, inSync: false });
+    const { rollout: _, ...known } = this.#current;
+    this.#current = reuse(this.#current, { ...known, ...details, inSync: false });
   }
 
   summarize(look: Look, execution: Execution, isPreview: boolean): Omit<PassSummary, "status"> {
@@ -68,6 +72,7 @@ export class StatusTracker {
     } = this.#parts;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
+    const cacheErrors = cache.findErrors();
     const stale = cache.kinds.findStale();
     const { status, ...found } = this.#summarizer.summarize({
       ...execution,
@@ -84,7 +89,7 @@ export class StatusTracker {
       ],
       leftOut: source.active?.leftOut ?? [],
       suspension: state.suspension,
-      refusals: [...errors.list(), ...cache.findErrors()],
+      refusals: [...errors.list(), ...cacheErrors],
       pullRequest: proposal.pullRequest,
       declined: describeDeclined(proposal.book, { offerMs: setup.offerRules.offerMs, timeText }),
       fights: describeFights(planning.memory.fights, {
@@ -98,9 +103,17 @@ export class StatusTracker {
       now: timeText(nowMs),
     });
     const { objects, refusals, lints } = status;
+    const promotion = isPreview ? undefined : this.#parts.promoter.status;
+    const rollout = assessRollout(status);
+    const isKnown =
+      stale.length + cacheErrors.length === 0 &&
+      !planning.hasSlowObjects &&
+      !plan.active.some(({ isUnsettled }) => isUnsettled);
     this.#current = reuse(this.#current, {
       ...status,
       ...source.inputs.secrets.maskMessages({ objects, refusals, lints }),
+      ...((isKnown || rollout === "incomplete") && { rollout }),
+      ...(promotion && { promotion }),
       inSync:
         status.inSync &&
         stale.length === 0 &&

@@ -24,6 +24,7 @@ import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
+import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "../access/scoped-cluster.ts";
@@ -43,6 +44,7 @@ export interface StackPorts {
   readonly contentKeys: ContentKeysPort;
   /** Left out when the stack has no pull request. */
   readonly offers?: OfferPorts | undefined;
+  readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }
 
@@ -72,6 +74,10 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "ports" | "clu
   readonly siblings: readonly SiblingSetup[];
   /** The other stacks that follow the same branch, including those of other tenants. */
   readonly stacksOnBranch: readonly StackConfig[];
+  /** All stacks of the configuration. */
+  readonly stacks: readonly StackConfig[];
+  /** For planning another stack by itself. */
+  readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
   readonly offerRules: OfferRules;
   readonly renderers: readonly Renderer[];
 }
@@ -152,6 +158,13 @@ export function makeSetup(
     siblings: describeStacks(config, outside.sha256).filter(
       (other) => other.name !== stack.name && mayOverlap(stack, other.config),
     ),
+    stacks: config.stacks,
+    readOnlySetupOf: (other) =>
+      makeSetup(
+        config,
+        { ...other, dependsOn: undefined },
+        { ...outside, ports: readOnlyPorts(outside.ports, outside.openSibling(other)) },
+      ),
     openSibling: outside.openSibling,
     openRenderers: outside.openRenderers,
     stacksOnBranch: config.stacks.filter(
@@ -173,6 +186,39 @@ export function makeSetup(
     setOf: (name) => applySetId(parentId(name, config.agent.namespace), outside.sha256),
     ports: { ...outside.ports, cluster: clusterFor(stack), ownCluster: outside.ports.cluster },
     renderers: outside.openRenderers(stack),
+  };
+}
+
+function ignore(): undefined {
+  return undefined;
+}
+
+/** Ports that publish nothing. */
+function readOnlyPorts(
+  { cluster, external, clock, digest, contentKeys }: SetupOutside["ports"],
+  source: SourcePort,
+): SetupOutside["ports"] {
+  return {
+    cluster,
+    external,
+    clock,
+    digest,
+    contentKeys,
+    source,
+    ledger: {
+      readFiles: async () => new Map(),
+      commit: async () => undefined,
+      close: async () => undefined,
+    },
+    log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    metrics: {
+      passStarted: ignore,
+      passEnded: ignore,
+      written: ignore,
+      driftFound: ignore,
+      phases: ignore,
+      contested: ignore,
+    },
   };
 }
 

@@ -29,6 +29,7 @@ export class SlowRequests {
   readonly #background = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
   #isEnabled = false;
+  #hasEnded = false;
 
   constructor(setup: StackSetup, queue: WorkQueue, watchdog: Watchdog) {
     this.#setup = setup;
@@ -39,6 +40,11 @@ export class SlowRequests {
   /** Only a loop can use a late result. A single pass waits for every request. */
   get isEnabled(): boolean {
     return this.#isEnabled;
+  }
+
+  /** Whether the loop has run and stopped. */
+  get hasEnded(): boolean {
+    return this.#hasEnded && !this.#isEnabled;
   }
 
   get heldKeys(): readonly ObjectKey[] {
@@ -52,6 +58,7 @@ export class SlowRequests {
   /** Waits for the background requests, each of which ends at its own time-out. */
   async disable(): Promise<void> {
     this.#isEnabled = false;
+    this.#hasEnded = true;
     await Promise.all(this.#background.keys());
     this.throwInternalError();
   }

@@ -6,6 +6,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { LeaderElector } from "../leader/elector.ts";
 import type { StackErrors } from "../runtime/errors.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
@@ -13,9 +14,10 @@ import type { StateStore } from "../state/store.ts";
 
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack {
-  readonly source: Pick<SourceTracker, "tip" | "active" | "fetch" | "activate">;
+  readonly source: Pick<SourceTracker, "tip" | "active" | "fetch" | "fetches" | "activate">;
   readonly cache: Pick<ClusterCache, "readings" | "version">;
-  readonly elector: Pick<LeaderElector, "isLeader">;
+  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
+  readonly requests: Pick<SlowRequests, "hasEnded">;
   readonly state: Pick<StateStore, "allowsWrites">;
   readonly errors: Pick<StackErrors, "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
@@ -41,6 +43,7 @@ export class StackRegistry {
   readonly #waits = new Map<string, Waits>();
   /** By stack: the progress of each awaited stack at the last requeue. */
   readonly #notified = new Map<string, Map<string, string>>();
+  readonly #plans = new Map<string, Promise<StackStatus>>();
 
   get(name: string): RegisteredStack | undefined {
     return this.#stacks.get(name);
@@ -54,6 +57,13 @@ export class StackRegistry {
 
   delete(name: string): void {
     for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
+  }
+
+  /** Lets the dependents of a stack share a plan of it that is under way. */
+  async sharePlan(name: string, plan: () => Promise<StackStatus>): Promise<StackStatus> {
+    const running = this.#plans.get(name) ?? plan().finally(() => this.#plans.delete(name));
+    this.#plans.set(name, running);
+    return running;
   }
 
   /** `undefined` until the stack's first pass has ended. */
@@ -72,6 +82,7 @@ export class StackRegistry {
     const progress = JSON.stringify([
       source.tip,
       status.revision,
+      status.rollout,
       isAtRest(status),
       cache.version,
       ...own.orphans,

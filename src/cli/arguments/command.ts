@@ -106,6 +106,11 @@ export type Command =
     })
   | (CommandOptions & { readonly name: "resume" })
   | (CommandOptions & {
+      readonly name: "wait";
+      readonly commit: string;
+      readonly timeoutMs: number;
+    })
+  | (CommandOptions & {
       readonly name: "release";
       /** An object's id, or the name of a stack. */
       readonly target: string;

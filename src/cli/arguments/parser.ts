@@ -140,6 +140,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...findWrongLogFormat(values),
     ...findWrongTimeout(values),
     ...findWrongRevision(values),
+    ...(name === "wait" ? findWrongCommit(values) : []),
     ...findConflicts(command, values),
     ...findWrongEnd(values),
   ];
@@ -196,6 +197,15 @@ function findWrongRevision(values: Values): readonly Problem[] {
   return [
     { where: "--confirm-prune", what: `invalid commit SHA ${JSON.stringify(written)}`, expected },
   ];
+}
+
+/** A Git server cannot be asked for an abbreviated SHA. */
+function findWrongCommit(values: Values): readonly Problem[] {
+  const written = textOf(values, "commit");
+  if (/^[0-9a-f]{40}$/i.test(written ?? "")) return [];
+  const what =
+    written === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(written)}`;
+  return [{ where: "--commit", what, expected: "40 hex digits, as printed by git rev-parse HEAD" }];
 }
 
 function findWrongEnd(values: Values): readonly Problem[] {

@@ -14,6 +14,7 @@ const HELP_COLUMNS = 100;
 export const STACK_COMMANDS: ReadonlySet<string> = new Set([
   "run",
   "status",
+  "wait",
   "drift",
   "graph",
   "check",
@@ -183,6 +184,11 @@ function addCommands(program: Program): void {
     .command("graph")
     .description("show the dependency graph by tier, as text, Mermaid or JSON");
   program.command("status").description("show the state of each stack");
+  program
+    .command("wait")
+    .description("wait until a commit or a descendant of it is rolled out")
+    .option("--commit <id>", "the full SHA of the commit (required)")
+    .option("--timeout <duration>", "maximum time to wait", "10m");
   addQuestions(program);
   addAdopt(program);
   addOrders(program);

@@ -122,6 +122,13 @@ function otherCommandOf(command: Program, values: Values): Command {
       };
     case "validate":
       return { ...options, name, ...pathOf(command, options) };
+    case "wait":
+      return {
+        ...options,
+        name,
+        commit: String(values["commit"]).toLowerCase(),
+        timeoutMs: timeoutOf(values),
+      };
     case "demo":
       return { ...options, name, isFast: values["fast"] === true };
     case "plan":

@@ -9,6 +9,7 @@ import { explainDeclined, explainPullRequest } from "../../core/messages/adoptio
 import { ALLOW_HINT, explainFight } from "../../core/messages/drift.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart } from "../../core/messages/outcomes.ts";
+import { explainPromotion } from "../../core/messages/promotion.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { ageText } from "./age.ts";
 import { describeChange } from "./descriptions.ts";
@@ -52,6 +53,15 @@ export function listRemarks(
     ...(stack.pullRequest === undefined
       ? []
       : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
+    ...(stack.promotion === undefined
+      ? []
+      : [
+          findingLine(
+            "promotion",
+            explainPromotion(stack.promotion),
+            stack.promotion.state === "failed" ? "bad" : "faint",
+          ),
+        ]),
     ...listDeclined(stack.declined ?? [], name),
     ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
     ...stack.lints.map(({ where, what }) => findingLine("lint", `${where}: ${what}`, "faint")),

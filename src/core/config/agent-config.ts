@@ -63,6 +63,13 @@ export interface ClusterConfig {
   };
 }
 
+export interface PromoteConfig {
+  readonly branch: string;
+  readonly afterMs: number;
+  /** The branch of the pull request. Without one, `branch` is pushed to directly. */
+  readonly head: string | undefined;
+}
+
 export interface StackConfig {
   readonly name: string;
   /** Earlier names: what belongs to them moves to this one. */
@@ -70,6 +77,8 @@ export interface StackConfig {
   readonly source: SourceConfig;
   /** Absent: variable expressions are ordinary text. */
   readonly substitute?: SubstituteConfig | undefined;
+  readonly dependsOn?: readonly string[] | undefined;
+  readonly promote?: PromoteConfig | undefined;
   readonly helm: HelmSettings;
   /** `undefined`: nothing is decrypted. */
   readonly decryption: DecryptionSettings | undefined;

@@ -162,6 +162,17 @@ const stack = z.object({
   revision: z.string(),
   tip: z.string(),
   inSync: z.boolean(),
+  rollout: z.enum(["incomplete", "pruning", "complete"]).exactOptional(),
+  promotion: z
+    .object({
+      branch: z.string(),
+      commit: z.string(),
+      state: z.enum(["held", "waiting", "proposed", "promoted", "failed"]),
+      reason: z.string().exactOptional(),
+      dueAt: z.string().exactOptional(),
+      url: z.string().exactOptional(),
+    })
+    .exactOptional(),
   writes: z.int(),
   objects: z.array(object),
   drift: z.array(drift),

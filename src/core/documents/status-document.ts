@@ -19,6 +19,9 @@ export interface StackStatus {
   /** The branch's tip when it is another one than `revision` (its problems are below); else equal to it. */
   readonly tip: string;
   readonly inSync: boolean;
+  /** How far `revision` is. `pruning`: all objects are ready, but orphans remain. Absent while that is unknown. */
+  readonly rollout?: "incomplete" | "pruning" | "complete";
+  readonly promotion?: PromotionStatus;
   /** Requests that changed objects of the stack since this run began; in a plan zero. */
   readonly writes: number;
   readonly objects: readonly ObjectStatus[];
@@ -53,6 +56,18 @@ export interface WatchStatus {
   readonly asOf: string;
   /** The process that holds the Lease; empty: nobody, or that is not known. */
   readonly holder: string;
+}
+
+export interface PromotionStatus {
+  readonly branch: string;
+  readonly commit: string;
+  readonly state: "held" | "waiting" | "proposed" | "promoted" | "failed";
+  /** With `held` and `failed`. */
+  readonly reason?: string;
+  /** RFC 3339, with `waiting`. */
+  readonly dueAt?: string;
+  /** The pull request, with `proposed`. */
+  readonly url?: string;
 }
 
 /** A pull request of ours. */

@@ -18,7 +18,7 @@ const ADVICE = {
   namePrefix: MOVE,
   nameSuffix: MOVE,
   commonMetadata: MOVE,
-  dependsOn: "annotate the dependent objects with lockstep.dev/after",
+  dependsOn: "list those stacks in dependsOn",
   decryption: "set decryption.ageKeyFile, or decryption: {} for a cloud KMS",
   healthCheckExprs: "write health rules",
   force: "annotate the objects with lockstep.dev/recreate",

@@ -25,6 +25,9 @@ export type ReasonCode =
 /** The origin of a blocker that is about the object itself: `to` is its own id. */
 export const OWN_ORIGIN = "structure:object";
 
+/** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
+export const STACK_ORIGIN = "config:dependsOn";
+
 /** One shut gate. */
 export interface Blocker {
   readonly to: ObjectId;

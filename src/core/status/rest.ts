@@ -2,6 +2,7 @@ import { isDenial } from "../access/denial.ts";
 import { memoize } from "../base/memoize.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart } from "../documents/status-predicates.ts";
+import { STACK_ORIGIN } from "../rollout/verdict.ts";
 import { indexStatuses } from "./object-statuses.ts";
 
 /** Reasons that no progress of a target ends: somebody has to change something. */
@@ -89,6 +90,7 @@ function isStuck(object: ObjectStatus, blocker: BlockerStatus, others: Others): 
     blocker.reason === "NotServed" && blocker.to !== object.id && others.isReady(blocker.to);
   if (isComing) return false;
   if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
+  if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (isOwn && STUCK_REASONS.has(blocker.reason)) || others.isResting(blocker.to);
 }

@@ -16,6 +16,7 @@ import {
   explainPace,
 } from "../../core/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/messages/outcomes.ts";
+import { explainPromotion } from "../../core/messages/promotion.ts";
 import { readablePath } from "../../core/object/pointer.ts";
 import { anchor, timeElement } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
@@ -35,7 +36,20 @@ const CONSUMERS_MAX = 5;
 /** What is not as Git says and is no fault of Git: drift with who and when, fights, restarts, orphans, lints. */
 export function renderFindings(scene: StackScene): readonly PageNode[] {
   const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = scene.stack.status;
+  const { promotion } = scene.stack.status;
   return [
+    renderList(scene, "Promotion", {
+      entries:
+        promotion === undefined
+          ? []
+          : [
+              entry(
+                promotion.state === "promoted" ? "ready" : "alert",
+                promotion.state === "failed" ? "bad" : "quiet",
+                [explainPromotion(promotion)],
+              ),
+            ],
+    }),
     renderDrifts(scene),
     renderList(scene, "Fights", { entries: fights.map((each) => renderFight(each, scene)) }),
     renderList(scene, "Restarts", {

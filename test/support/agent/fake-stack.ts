@@ -5,6 +5,7 @@ import { makeSetup } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
+import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { digest } from "../plan/look-builder.ts";
 import { FakeClock } from "../time/fake-clock.ts";
@@ -41,6 +42,7 @@ export function openFakeStack(
     readonly config?: readonly string[];
     readonly like?: FakeStack;
     readonly name?: string;
+    readonly promotion?: PromotionPort;
     readonly renderers?: readonly Renderer[];
     /** Another stack of the config, by name, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
@@ -68,6 +70,7 @@ export function openFakeStack(
       contentKeys,
       offers: stackConfig.reports.pullRequest && { forge, branch: forge },
       digest,
+      promotion: written.promotion,
     },
     version: "0.0.0-test",
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),

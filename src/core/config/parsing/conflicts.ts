@@ -7,6 +7,7 @@ import { CHECK_TEXT } from "../values/text.ts";
 import { findHealthFaults, findKindFaults } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
 import { findPullRequestFaults } from "./pull-request-conflicts.ts";
+import { findOrderConflicts } from "./stack-order.ts";
 
 interface Conflict {
   readonly path: readonly Step[];
@@ -23,6 +24,7 @@ export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
   return [
     ...findSameNames(stacks),
     ...findRenameFaults(stacks),
+    ...findOrderConflicts(yaml.json, stacks),
     ...findLedgerFaults(yaml.json, stacks),
     ...findPullRequestFaults(yaml.json, stacks),
     ...stacks.flatMap(findStackFaults),

@@ -88,6 +88,12 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     remotes: { allowHosts, credentials },
     namespace: written.namespace,
     substitute: written.substitute,
+    dependsOn: written.dependsOn,
+    promote: written.promote && {
+      branch: written.promote.branch,
+      afterMs: written.promote.after,
+      head: written.promote.pullRequest ? `lockstep/${cluster}/${written.name}.promote` : undefined,
+    },
     schedule: written.schedule,
     mode: written.mode,
     modes: written.modes,

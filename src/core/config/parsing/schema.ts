@@ -258,6 +258,14 @@ const reports = section({
   pullRequest: pullRequest.optional(),
 });
 
+const promote = section({
+  branch: text(checkBranch),
+  after: text(checkDuration({ minMs: 0, maxMs: 168 * HOUR_MS, words: "from 0s to 168h" })).default(
+    0,
+  ),
+  pullRequest: z.boolean().default(false),
+});
+
 const stack = section({
   name: text(CHECK_TEXT.stackName),
   renamedFrom: z.array(text(CHECK_TEXT.stackName)).default([]),
@@ -282,6 +290,8 @@ const stack = section({
     ).default(600_000),
     unknownVersion,
   }).prefault({}),
+  dependsOn: z.array(text(CHECK_TEXT.stackName)).optional(),
+  promote: promote.optional(),
   associations: z.array(association).default([]),
   health: z.array(health).default([]),
   external: external.prefault({}),

@@ -178,6 +178,11 @@ export function repositoryKey(url: string): string | undefined {
   return host === "" || name === "" ? undefined : `${host}/${name}`.toLowerCase();
 }
 
+/** Like `repositoryKey`, but also for a folder. */
+export function repositoryOf(url: string): string {
+  return repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, "");
+}
+
 /** What each source, ledger and pull request of the file is, with defaults filled in. */
 export interface StackBranches {
   readonly index: number;
@@ -197,7 +202,7 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
   const url = textAt(stack, "source", "url") ?? "";
   return {
     index,
-    url: repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, ""),
+    url: repositoryOf(url),
     source: textAt(stack, "source", "branch") ?? "main",
     ledger: fillBranch(textAt(stack, "reports", "branch") ?? "lockstep/{cluster}/{stack}", names),
     adopt: adoptBranchOf(names),

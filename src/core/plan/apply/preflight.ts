@@ -5,6 +5,7 @@ import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry } from "../desired/request-body.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { withoutLetBe } from "../drift/revert.ts";
+import { findChangeBlockers } from "../gates/stacks.ts";
 import {
   type DryRunAnswer,
   type ObjectMemory,
@@ -59,6 +60,8 @@ const UNASKED = {
 
 function decideFirst(question: PreflightQuestion, world: World): PreflightDecision {
   const { item, isReleased } = question;
+  // Another stack may still bring its Namespace, a new schema or an admission webhook.
+  if (findChangeBlockers(item, world)?.length !== 0) return UNASKED.later;
   const isFoundedNow = isFounded(item, world);
   // Its Namespace is created just before it in this very plan: its own apply is the first thing that can be asked.
   if (isReleased && !isFoundedNow) return UNASKED.passed;

@@ -7,6 +7,7 @@ import { objectKey } from "../../object/object-id.ts";
 import { type Blocker, OWN_ORIGIN } from "../../rollout/verdict.ts";
 import type { World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
+import { findStackBlockers } from "../gates/stacks.ts";
 import type { Decision } from "../result/decision.ts";
 
 /** What forbids any write of an object, whatever its gates say; `undefined`: nothing does. */
@@ -17,8 +18,12 @@ export function findStop(item: ObjectCase, world: World): Partial<Decision> | un
     const message = refused.map(describeProblem).join("; ");
     return { refusal: { code: "refused-component", message, retry: "after-change" } };
   }
-  const blocker =
-    item.sighting?.kind === "not-served" ? notServed(item, world) : findObstacle(item);
+  if (item.sighting?.kind === "not-served") {
+    // The CRD may come with another stack.
+    const stacks = findStackBlockers(item.ref, world) ?? [];
+    return { blockers: stacks.length > 0 ? stacks : [notServed(item, world)] };
+  }
+  const blocker = findObstacle(item);
   return blocker === undefined ? undefined : { blockers: [blocker] };
 }
 

@@ -30,6 +30,7 @@ import type { ObjectPlan } from "../model/plan.ts";
 import { findRollLimit } from "../restart/roll-limit.ts";
 import { findUnreadSources } from "../restart/sources.ts";
 import { findExternal, isExternalFresh } from "./external.ts";
+import { findChangeBlockers } from "./stacks.ts";
 import { checkOutsiders } from "./unmanaged-dependents.ts";
 
 /** The write that gates are asked about. */
@@ -55,6 +56,8 @@ export interface GateDecision {
  * The cache may shut a gate; only a fresh read opens one, so an open decision asks for what was not read freshly.
  */
 export function decideGates(item: ObjectCase, world: World, write: GatedWrite): GateDecision {
+  const stacks = write.kind === "change" ? findChangeBlockers(item, world) : [];
+  if (stacks === undefined) return ASKING;
   const self = findParty(world, item.manifest.id);
   const dependents = findDependentEdges(item, world, { self, ...write }).map((edge) =>
     endOf(world, edge, edge.dependent),
@@ -73,6 +76,7 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
   const targets = hearOutside(world, inside, look);
   const findings = look(targets);
   const seen = [
+    ...stacks,
     ...findings.flatMap((each) => each.blockers),
     ...findRollLimit(item, world, write),
     ...findUnreadSources(item, world, write),
@@ -120,6 +124,14 @@ function waitsForSource(
 function isMadeFirst(found: readonly Blocker[], left: readonly Blocker[]): boolean {
   return found.length > 0 && left.length === 0;
 }
+
+const ASKING: GateDecision = {
+  blockers: [],
+  overrides: [],
+  isAsking: true,
+  waitsForLook: true,
+  after: [],
+};
 
 const NOT_ASKED = { blockers: [], isAsking: false } as const;
 

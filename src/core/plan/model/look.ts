@@ -24,6 +24,7 @@ import type { RestartRules } from "../../restart/rules.ts";
 import type { SourceView } from "../../restart/source-view.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalReading } from "../../rollout/versions/external.ts";
 import type { NotedSources } from "./noted-sources.ts";
 
@@ -69,6 +70,12 @@ export interface StackRules extends OwnershipRules {
     /** Protected kinds (`PersistentVolumeClaim`) that may be deleted all the same. */
     readonly unprotected: ReadonlySet<string>;
   };
+}
+
+export interface StackWait {
+  readonly blocker: Blocker;
+  /** Objects that must change before that stack can continue. */
+  readonly exempt?: ReadonlySet<string>;
 }
 
 /** Another stack of the same agent. */
@@ -140,6 +147,8 @@ export interface Look {
   readonly isOnlyLook?: boolean;
   /** A person holds the whole stack still: what is decided is told and not done. */
   readonly isSuspended?: boolean;
+  /** The stacks of `dependsOn` that have not rolled out. */
+  readonly stackWaits?: readonly StackWait[] | "unread";
   /** The other stacks of the config. */
   readonly siblings: readonly Sibling[];
   /** Objects of which the other stacks' repositories were asked since this revision is in force. */

@@ -12,6 +12,7 @@ import {
 } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, type ObjectRef } from "../../object/object-id.ts";
 import { ask, selectOrphan, type World } from "../context/world.ts";
+import { findStackBlockers } from "../gates/stacks.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { manifestAtKey } from "../model/look.ts";
 import { type ChosenMode, chooseMode, modeIn } from "../model/mode.ts";
@@ -202,8 +203,19 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
   }
   const waits = findOrphanWaits(key, scene);
   if (waits !== undefined && !scene.firsts().has(key)) return waits;
-  const reason = findUnlistable(key, scene) ?? findBackOff(key, scene) ?? unsettled(key);
+  const reason =
+    findUnlistable(key, scene) ??
+    findBackOff(key, scene) ??
+    findStackHold(ref, world) ??
+    unsettled(key);
   return reason === undefined ? findUnheard(ref, world) : { reason };
+}
+
+function findStackHold(ref: ObjectRef, world: World): string | undefined {
+  const blockers = findStackBlockers(ref, world);
+  if (blockers === undefined) return "checking the stacks that it depends on";
+  const [first] = blockers;
+  return first && `waits for Stack/${first.to.name}: ${first.have}`;
 }
 
 /** What was known of a kind before its lists were refused is good for holding alone: it, and those that go together with it. */

@@ -17,7 +17,7 @@ function brief(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo, init, check, install, version, completion";
+  "run, sync, plan, graph, status, wait, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a right command line", () => {
   test.each([
@@ -244,6 +244,7 @@ Commands:
   plan [options] [target]    show what a sync would do, without writing anything
   graph [stack]              show the dependency graph by tier, as text, Mermaid or JSON
   status [stack]             show the state of each stack
+  wait [options] [stack]     wait until a commit or a descendant of it is rolled out
   drift [stack]              explain each difference between the cluster and Git, without writing
                              anything
   blame <id>                 show which field manager owns each field of an object, since when, and

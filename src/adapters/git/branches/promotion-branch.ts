@@ -1,0 +1,59 @@
+import { join } from "node:path";
+import { SourceError } from "../../../core/base/errors.ts";
+import { shortCommit } from "../../../core/base/text.ts";
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import type { PromotionPort } from "../../../ports/promotion-port.ts";
+import type { Relation, SourcePort } from "../../../ports/source-port.ts";
+import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
+import { locateRepository } from "../remote/location.ts";
+import { RemoteRepository } from "../remote/repository.ts";
+
+/** For a remote repository. It has a clone of its own, so that fetching history never delays the sync. */
+export function openPromotion(
+  config: SourceConfig,
+  surroundings: RepositorySurroundings,
+): PromotionPort {
+  const location = locateRepository(config.url, surroundings.configFolder);
+  if (location.kind === "folder") {
+    throw new SourceError("unsupported", `${config.url}: promotion needs a remote repository`);
+  }
+  const clone = openRemoteClone(
+    config,
+    { url: location.url, ref: config },
+    { ...surroundings, workDir: join(surroundings.workDir, "promote") },
+  );
+  const history: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
+
+  async function compare(
+    branch: string,
+    commit: string,
+  ): Promise<{ readonly tip?: string; readonly relation?: Relation }> {
+    await history.findTip();
+    const tip = await clone.findTipOf(branch);
+    return tip === undefined ? {} : { tip, relation: await history.relate(tip, commit) };
+  }
+
+  return {
+    async contains(branch, commit) {
+      const { relation } = await compare(branch, commit);
+      return relation && (relation === "same" || relation === "descendant");
+    },
+    async fastForward(branch, commit, mayPush) {
+      const { tip, relation } = await compare(branch, commit);
+      if (relation === "same" || relation === "descendant") return true;
+      if (tip !== undefined && relation !== "ancestor") {
+        throw new SourceError(
+          "push-refused",
+          `cannot fast-forward ${branch}: its commit ${shortCommit(tip)} was not found in the history of ${shortCommit(commit)}; merge ${branch} into the source branch`,
+        );
+      }
+      if (!mayPush()) return false;
+      // The server has all objects, and moves the branch only if it is still at the tip that was compared.
+      return (
+        (await clone.push({ branch, expected: tip, commit: { commit, made: new Set() } })) ===
+        "pushed"
+      );
+    },
+    close: async () => history.close(),
+  };
+}

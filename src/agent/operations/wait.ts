@@ -1,0 +1,64 @@
+import { AgentError } from "../../core/base/errors.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { rolloutOf } from "../../core/stacks/rollout.ts";
+import { readStoredStatus } from "../order/other-stacks.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { pause } from "../runtime/timers.ts";
+
+const POLL_MS = 1_000;
+
+export interface WaitProgress {
+  readonly status: StackStatus;
+  /** The active revision is the commit or a descendant. */
+  readonly hasCommit: boolean;
+  readonly isRolledOut: boolean;
+}
+
+interface WaitOptions {
+  readonly commit: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: WaitProgress) => void;
+}
+
+/**
+ * Follows a stack's stored status until the commit or a descendant is rolled out. A stall does not end the wait, because it
+ * may clear, or a later commit may fix it.
+ *
+ * @throws {AgentError} that a retry would not fix.
+ */
+export async function waitForCommit(
+  setup: StackSetup,
+  { commit, signal, onProgress }: WaitOptions,
+): Promise<void> {
+  const { clock, log, source } = setup.ports;
+  const stack = setup.config.name;
+  const containing = new Map([
+    ["", false],
+    [commit, true],
+  ]);
+  let warning = "";
+  while (!signal.aborted) {
+    try {
+      const status = await readStoredStatus(setup, stack);
+      if (!containing.has(status.revision)) {
+        onProgress({ status, hasCommit: false, isRolledOut: false });
+        await source.findTip();
+        containing.set(
+          status.revision,
+          (await source.relate(commit, status.revision)) === "ancestor",
+        );
+      }
+      const hasCommit = containing.get(status.revision) === true;
+      const isRolledOut = hasCommit && rolloutOf(status) === "complete";
+      onProgress({ status, hasCommit, isRolledOut });
+      if (isRolledOut) return;
+    } catch (error) {
+      if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code))
+        throw error;
+      if (error.message !== warning && !signal.aborted)
+        log.warn(error.message, { stack, code: error.code });
+      warning = error.message;
+    }
+    await pause(clock, POLL_MS, signal);
+  }
+}

@@ -1,0 +1,184 @@
+import { maySee } from "../../core/access/policy.ts";
+import { AgentError } from "../../core/base/errors.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import type { Desired, StackWait } from "../../core/plan/model/look.ts";
+import { withDependencies } from "../../core/stacks/related.ts";
+import { checkDependency, waitForStack } from "../../core/stacks/rollout.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { StackRegistry } from "../siblings/registry.ts";
+import type { OtherStacks } from "./other-stacks.ts";
+
+/** How long an answer lasts, and so how often a held stack reads its dependencies. */
+const ANSWER_MS = 2_000;
+
+/** How long a dependency's tip is reused while neither stack moves to another commit. */
+const TIP_MS = 60_000;
+
+/** Discovery reports a kind as missing for up to a second after a dependency has installed its CRD. */
+const DISCOVERY_MS = 1_500;
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly requests: SlowRequests;
+  readonly otherStacks: OtherStacks;
+  readonly status: StackStatus;
+}
+
+interface Answer {
+  readonly revision: string;
+  readonly waits: readonly StackWait[];
+  readonly untilMs: number;
+  readonly localState: string;
+}
+
+/** Decides whether the stacks of `dependsOn` have rolled out. */
+export class StackDependencies {
+  readonly #parts: Parts;
+  readonly #registry: StackRegistry;
+  readonly #stacks: readonly StackConfig[];
+  readonly #sources = new Map<string, SourcePort>();
+  readonly #tips = new Map<
+    string,
+    { readonly tip: string; readonly key: string; readonly untilMs: number }
+  >();
+  #answer: Answer | undefined;
+  #isReading = false;
+  /** What the current pass was told, if it asked. */
+  #waits: readonly StackWait[] = [];
+  #opened: { readonly revision: string; readonly atMs: number } | undefined;
+  #passAtMs = 0;
+
+  constructor(parts: Parts, registry: StackRegistry) {
+    this.#parts = parts;
+    this.#registry = registry;
+    // Indirect ones count too: a stack in between has rolled out at once if a commit does not change it.
+    this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
+  }
+
+  get awaited(): readonly string[] {
+    return this.#waits.map(({ blocker }) => blocker.to.name);
+  }
+
+  /** Whether the stack is held by something that is expected to end by itself. */
+  get isWaiting(): boolean {
+    if (this.#waits.length === 0) return this.retryAtMs !== undefined;
+    return this.#waits.every(({ blocker }) =>
+      ["RollingOut", "NotObserved"].includes(blocker.reason),
+    );
+  }
+
+  get retryAtMs(): number | undefined {
+    const atMs = (this.#opened?.atMs ?? -Infinity) + DISCOVERY_MS;
+    const missesKind =
+      this.#passAtMs < atMs &&
+      this.#parts.status.objects.some(({ blockers }) =>
+        blockers.some(({ reason }) => reason === "NotServed"),
+      );
+    return missesKind || this.#waits.length > 0
+      ? this.#parts.setup.ports.clock.now() + ANSWER_MS
+      : undefined;
+  }
+
+  /** Starts a pass with the last answer, if it still holds. */
+  begin({ revision }: Desired): readonly StackWait[] | "unread" {
+    if (this.#stacks.length === 0) return this.#waits;
+    this.#passAtMs = this.#parts.setup.ports.clock.now();
+    const answer = this.#answer;
+    const isValid =
+      answer?.revision === revision &&
+      this.#passAtMs < answer.untilMs &&
+      answer.localState === this.#localState();
+    this.#waits = isValid ? answer.waits : [];
+    return isValid ? answer.waits : "unread";
+  }
+
+  /**
+   * A slow read continues in the background, so that drift is still reverted.
+   *
+   * @param isOnlyPass A single pass cannot wait for the leaders' reports, and may be of a commit that they never see.
+   */
+  async read(desired: Desired, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+    const waits = this.#isReading
+      ? undefined
+      : await this.#parts.requests.run({
+          keys: [],
+          send: async () => this.#read(desired, isOnlyPass),
+        });
+    this.#waits =
+      waits ??
+      this.#stacks.map(({ name }) => waitForStack(name, "NotObserved", "its state is being read"));
+    return this.#waits;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
+  }
+
+  async #read(desired: Desired, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+    const { revision } = desired;
+    const localState = this.#localState();
+    this.#isReading = true;
+    const found = await Promise.all(
+      this.#stacks.map(async (each) => this.#check(each, desired, isOnlyPass)),
+    ).finally(() => {
+      this.#isReading = false;
+    });
+    const waits = found.filter((each) => each !== undefined);
+    const atMs = this.#parts.setup.ports.clock.now();
+    if (waits.length > 0) this.#opened = undefined;
+    else if (this.#opened?.revision !== revision) this.#opened = { revision, atMs };
+    this.#answer = { revision, waits, localState, untilMs: atMs + ANSWER_MS };
+    return waits;
+  }
+
+  async #check(
+    stack: StackConfig,
+    desired: Desired,
+    isOnlyPass: boolean,
+  ): Promise<StackWait | undefined> {
+    const { otherStacks, setup } = this.#parts;
+    try {
+      const seen = isOnlyPass
+        ? { status: await otherStacks.plan(stack), isAttended: true }
+        : await otherStacks.read(stack);
+      const tip = await this.#findTip(stack, `${desired.revision} ${seen.status.tip}`);
+      return checkDependency(
+        { ...seen, tip, isVisible: maySee(setup.config, stack) },
+        desired.graph,
+      );
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      return waitForStack(
+        stack.name,
+        "Unreadable",
+        `its state or repository cannot be read (${error.code})`,
+      );
+    }
+  }
+
+  /** One commit may change both stacks, and the other's leader may not have fetched it yet. So its own word is not enough. */
+  async #findTip(stack: StackConfig, key: string): Promise<string> {
+    const { setup } = this.#parts;
+    const nowMs = setup.ports.clock.now();
+    const known = this.#tips.get(stack.name);
+    if (known?.key === key && nowMs < known.untilMs) return known.tip;
+    const source = this.#sources.get(stack.name) ?? setup.openSibling(stack);
+    this.#sources.set(stack.name, source);
+    const tip = await source.findTip();
+    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_MS });
+    const local = this.#registry.get(stack.name)?.source;
+    if (local?.tip !== tip) local?.fetches.fire();
+    return tip;
+  }
+
+  /** Changes when a dependency in this process starts or ends a rollout. */
+  #localState(): string {
+    return this.#stacks
+      .map(({ name }) => this.#registry.get(name)?.status)
+      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout}`)
+      .join();
+  }
+}

@@ -1,0 +1,79 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { assessWatch } from "../../core/inventory/agent-liveness.ts";
+import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import type { Dependency } from "../../core/stacks/rollout.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
+import { isAtRest } from "../../core/status/rest.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StackRegistry } from "../siblings/registry.ts";
+import { readStatus } from "../state/content.ts";
+
+/** Reads the state of the other stacks in the configuration, whichever process leads them. */
+export class OtherStacks {
+  readonly #setup: StackSetup;
+  readonly #registry: StackRegistry;
+  readonly #plan: (setup: StackSetup) => Promise<StackStatus>;
+
+  constructor(
+    setup: StackSetup,
+    registry: StackRegistry,
+    plan: (setup: StackSetup) => Promise<StackStatus>,
+  ) {
+    this.#setup = setup;
+    this.#registry = registry;
+    this.#plan = plan;
+  }
+
+  /** The status of the stack's leader. Without one the stored status may be stale, so the stack is planned. @throws {AgentError} */
+  async read(stack: StackConfig): Promise<Pick<Dependency, "status" | "isAttended">> {
+    const local = this.#registry.get(stack.name);
+    if (local !== undefined && local.elector.otherHolder === undefined) {
+      return { status: local.status, isAttended: !local.requests.hasEnded };
+    }
+    const stored = await readStoredStatus(this.#setup, stack.name);
+    if (stored.watch?.state === "watched") return { status: stored, isAttended: true };
+    const status = await this.plan(stack);
+    const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
+    return { status, isAttended: local !== undefined || !(needsWrites || isAtRest(status)) };
+  }
+
+  /** Compares the stack's tip with the cluster, and writes nothing. */
+  async plan(stack: StackConfig): Promise<StackStatus> {
+    return this.#registry.sharePlan(stack.name, async () =>
+      this.#plan(this.#setup.readOnlySetupOf(stack)),
+    );
+  }
+}
+
+/** A fresh read of a stack's stored status and its Lease. @throws {ClusterError} */
+export async function readStoredStatus(
+  { agentNamespace, ports, rules }: StackSetup,
+  name: string,
+): Promise<StackStatus> {
+  const id = parentId(name, agentNamespace);
+  const [state, lease] = await Promise.all([
+    ports.ownCluster.read({ id, apiVersion: "v1" }),
+    ports.ownCluster.read({
+      id: { ...id, group: "coordination.k8s.io", kind: "Lease" },
+      apiVersion: "coordination.k8s.io/v1",
+    }),
+  ]);
+  if (state.kind === "unreadable") {
+    throw new ClusterError(
+      "forbidden",
+      `${objectKey(id)}: cannot read the state ConfigMap: ${state.reason}`,
+    );
+  }
+  const parent = state.kind === "present" ? state.object : undefined;
+  const content = parent && readParent(parent);
+  const status = readStatus(content?.status ?? "") ?? emptyStatus(name);
+  const watch = assessWatch({ lease, parent, manager: rules.manager, nowMs: ports.clock.now() });
+  // A leader records a revision before it applies it, and the status afterwards.
+  const { rollout: _, ...outdated } = status;
+  return content?.revision === status.revision
+    ? { ...status, watch }
+    : { ...outdated, inSync: false, watch };
+}

@@ -1,0 +1,76 @@
+import { once } from "node:events";
+import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
+import { shortCommit } from "../../core/base/text.ts";
+import { haveSameCommits } from "../../core/stacks/related.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
+import type { Command } from "../arguments/command.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import type { Outside } from "../context/outside.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
+import { showProblems } from "../output/errors.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { renderStatus } from "../status/report.ts";
+
+export async function waitForStacks(
+  command: Extract<Command, { name: "wait" }>,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  const [first] = loaded.stacks;
+  const other = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
+  if (first !== undefined && other !== undefined) {
+    const what = `the stacks ${first.name} and ${other.name} follow different repositories or refs`;
+    const expected = "--stack <name> to select the stack to wait for";
+    return showProblems(command, [{ where: "--commit", what, expected }], outside);
+  }
+  const { commit } = command;
+  const ended = new AbortController();
+  const timer = setTimeout(() => ended.abort(), command.timeoutMs);
+  const signal = AbortSignal.any([outside.signal, ended.signal]);
+  const aborted = once(signal, "abort");
+  const results = await withStacks(loaded, outside, async ({ stack: { setup } }) => {
+    let last: WaitProgress = {
+      status: emptyStatus(setup.config.name),
+      hasCommit: false,
+      isRolledOut: false,
+    };
+    function onProgress(progress: WaitProgress): void {
+      last = progress;
+    }
+    // A request that hangs must not outlast the timeout. Each stack gets its own signal, which limits its listeners.
+    await Promise.race([
+      waitForCommit(setup, { commit, signal: AbortSignal.any([signal]), onProgress }),
+      aborted,
+    ]);
+    return last;
+  }).finally(() => {
+    clearTimeout(timer);
+    ended.abort();
+  });
+  const open = results.filter(({ isRolledOut }) => !isRolledOut).map(({ status }) => status);
+  showDocument(
+    command,
+    { stacks: results.map(({ status }) => status) },
+    {
+      outside,
+      render: (_, view) =>
+        renderStatus({ stacks: open.filter(({ watch }) => watch !== undefined) }, view) +
+        results
+          .map((each) => `${each.status.name}: ${shortCommit(commit)} ${describeResult(each)}\n`)
+          .join(""),
+    },
+  );
+  return open.length === 0 ? EXIT_CODES.inSync : EXIT_CODES.open;
+}
+
+function describeResult({ status, hasCommit, isRolledOut }: WaitProgress): string {
+  const revision = shortCommit(status.revision);
+  if (isRolledOut) return `is rolled out (active revision ${revision})`;
+  if (hasCommit) return "did not finish rolling out in time";
+  if (status.watch === undefined)
+    return "is not known to be rolled out: the cluster did not answer in time";
+  return status.revision === ""
+    ? "is not rolled out: the stack has no active revision"
+    : `is not rolled out: it was not found in the history of the active revision ${revision}`;
+}

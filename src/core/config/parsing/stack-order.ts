@@ -1,0 +1,100 @@
+import { findComponents } from "../../graph/order/components.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
+import { isRemoteUrl } from "../../source/address.ts";
+import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
+
+interface Conflict {
+  readonly path: readonly (string | number)[];
+  readonly what: string;
+  readonly expected: string;
+}
+
+/** Checks `dependsOn` and `promote` against the other stacks. */
+export function findOrderConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
+  const all = stacks.map((stack, index) => ({ stack, ...findStackBranches(config, stack, index) }));
+  return [
+    ...findDependencyConflicts(stacks),
+    ...all.flatMap((own) => {
+      const found = findPromotionConflict(own, all);
+      if (found === undefined) return [];
+      const what = `stacks[${own.index}].promote ${found.what}`;
+      return [{ ...found, what, path: ["stacks", own.index, "promote"] }];
+    }),
+  ];
+}
+
+function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
+  const names = stacks.map((stack) => textAt(stack, "name") ?? "");
+  const conflicts: Conflict[] = [];
+  const graph = new Map<string, string[]>(names.map((name) => [name, []]));
+  for (const [index, name] of names.entries()) {
+    for (const [place, target] of listAt(stacks[index], "dependsOn").entries()) {
+      if (typeof target !== "string") continue;
+      if (target !== name && graph.has(target)) graph.get(name)?.push(target);
+      else {
+        conflicts.push({
+          path: ["stacks", index, "dependsOn", place],
+          what: `stacks[${index}].dependsOn[${place}] names ${target === name ? "the stack itself" : "an unknown stack"}`,
+          expected: "the name of another stack in this file",
+        });
+      }
+    }
+  }
+  for (const members of findComponents(graph).filter(({ length }) => length > 1)) {
+    const index = names.findIndex((name) => members.includes(name));
+    conflicts.push({
+      path: ["stacks", index, "dependsOn"],
+      what: `stacks[${index}].dependsOn is part of a cycle between the stacks ${members.toSorted().join(", ")}`,
+      expected: "one of their dependencies to be removed",
+    });
+  }
+  return conflicts;
+}
+
+type WrittenStack = StackBranches & { readonly stack: Json };
+
+function findPromotionConflict(
+  own: WrittenStack,
+  all: readonly WrittenStack[],
+): Omit<Conflict, "path"> | undefined {
+  const branch = textAt(own.stack, "promote", "branch");
+  if (branch === undefined) return undefined;
+  if (!isRemoteUrl(textAt(own.stack, "source", "url") ?? "")) {
+    return { what: "requires a remote repository", expected: "an HTTPS or SSH URL in source.url" };
+  }
+  const neighbours = all.filter(({ url }) => url === own.url);
+  const isPinned = PINS.some((key) => valueAt(own.stack, "source", key) !== undefined);
+  const taken = neighbours.flatMap(({ ledger, adopt }) => [ledger, adopt]);
+  if ([...taken, ...(isPinned ? [] : [own.source])].some((each) => isSameRef(each, branch))) {
+    return {
+      what: "conflicts with the stack's source branch or with a branch for reports",
+      expected: "the branch that the next cluster follows",
+    };
+  }
+  if (
+    valueAt(own.stack, "promote", "pullRequest") === true &&
+    objectAt(own.stack, "reports", "pullRequest") === undefined
+  ) {
+    return {
+      what: "opens pull requests, but the stack has no forge",
+      expected: "the forge and its token in reports.pullRequest",
+    };
+  }
+  const first = neighbours.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
+  if (first === undefined || settingsOf(first) === settingsOf(own)) return undefined;
+  return {
+    what: `has the same branch as stacks[${first.index}].promote, but other settings`,
+    expected: "the same source ref, after and pullRequest, because they are promoted together",
+  };
+}
+
+const PINS = ["tag", "semver", "commit"];
+
+function settingsOf({ stack, source }: WrittenStack): string {
+  return JSON.stringify([
+    source,
+    ...PINS.map((key) => valueAt(stack, "source", key)),
+    valueAt(stack, "promote", "after"),
+    valueAt(stack, "promote", "pullRequest") ?? false,
+  ]);
+}

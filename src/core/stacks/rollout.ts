@@ -1,0 +1,122 @@
+import { groupBy } from "../base/group-by.ts";
+import { shortCommit } from "../base/text.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { isSettled } from "../documents/status-predicates.ts";
+import type { Graph } from "../graph/model/edge.ts";
+import { type ObjectKey, objectKey } from "../object/object-id.ts";
+import type { StackWait } from "../plan/model/look.ts";
+import { type ReasonCode, STACK_ORIGIN } from "../rollout/verdict.ts";
+import { isAtRest } from "../status/rest.ts";
+
+/** Unlike `inSync`, this is only about the active revision: drift, a newer tip and errors of Git or the forge do not count. */
+export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
+  if (status.inSync) return "complete";
+  const hasErrors =
+    status.refusals.some(({ id }) => id !== "") ||
+    (status.problems.length > 0 && status.tip === status.revision);
+  if (hasErrors || !status.objects.every(isSettled)) return "incomplete";
+  return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
+}
+
+/** An agent of an earlier release stores only `inSync`. */
+export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
+  return rollout ?? (inSync ? "complete" : undefined);
+}
+
+export interface Dependency {
+  readonly status: StackStatus;
+  /** Fetched after the dependent's own commit. */
+  readonly tip: string;
+  /** False if nothing will apply its pending changes. */
+  readonly isAttended: boolean;
+  /** Whether the dependent may see the names of its objects. */
+  readonly isVisible: boolean;
+}
+
+export function waitForStack(name: string, reason: ReasonCode, have: string): StackWait {
+  const to = { group: "", kind: "Stack", namespace: "", name };
+  return {
+    blocker: { to, gate: "rolled-out", origin: STACK_ORIGIN, reason, want: "rolled out", have },
+  };
+}
+
+/** Why a stack with this graph has to wait for a dependency. Its prunes do not count, because they may wait for the dependent. */
+export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
+  const { status, tip } = dependency;
+  const rollout = status.revision === tip ? rolloutOf(status) : undefined;
+  if (rollout === "complete" || rollout === "pruning") return undefined;
+  if (rollout === undefined) return waitForStack(status.name, ...explainUnstarted(dependency));
+
+  const own: ReadonlyMap<string, number> = graph.tiers;
+  const back = status.objects.flatMap(({ blockers }) => blockers.filter(({ to }) => own.has(to)));
+  const cycle = back.find(({ reason }) => NEEDS_CHANGE.has(reason));
+  if (cycle !== undefined) {
+    return waitForStack(
+      status.name,
+      "Cycle",
+      `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
+    );
+  }
+  const ahead = back.filter(({ reason }) => reason === "VersionAhead").map(({ to }) => to);
+  if (ahead.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
+  return {
+    ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${ahead[0]}`),
+    exempt: findDowngraded(ahead, graph),
+  };
+}
+
+/** Reasons that end with a change of the target. */
+const NEEDS_CHANGE: ReadonlySet<string> = new Set([
+  "TargetNotFound",
+  "VersionBehind",
+  "VersionOutOfRange",
+]);
+
+type Explanation = readonly [ReasonCode, string];
+
+function explainUnstarted({ status, tip, isAttended }: Dependency): Explanation {
+  const commit = shortCommit(tip);
+  if (status.tip === tip && status.problems.length > 0)
+    return ["Refused", `its commit ${commit} is invalid`];
+  // These say nothing about the rollout once the stack has been planned, because they include errors of the forge.
+  const error =
+    status.rollout === undefined ? status.refusals.find(({ id }) => id === "") : undefined;
+  if (error !== undefined && error.code !== "throttled")
+    return ["Unreadable", `its last pass failed (${error.code})`];
+  if (!isAttended) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
+  return ["NotObserved", `it has not reported on ${commit} yet`];
+}
+
+function explainUnfinished({ status, tip, isAttended, isVisible }: Dependency): Explanation {
+  const commit = shortCommit(tip);
+  if (status.suspended !== undefined)
+    return ["Stalled", `it is suspended, and has not rolled out ${commit}`];
+  const open = status.objects.filter((each) => !isSettled(each));
+  const first = open.find(({ phase }) => phase === "Stalled") ?? open[0];
+  const detail = first === undefined || !isVisible ? "" : ` (${first.id})`;
+  // A stored status that is too large lists no objects.
+  if (status.objects.length > 0 && isAtRest(status))
+    return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
+  if (!isAttended)
+    return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
+  return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
+}
+
+/** A downgrade runs in reverse. These objects go first, with their own targets and their dependents in lockstep. */
+function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
+  const links = edges
+    .filter(({ informational }) => !informational)
+    .flatMap((edge): [string, ObjectKey][] => {
+      const [dependent, target] = [objectKey(edge.dependent), objectKey(edge.target)];
+      return edge.gate.kind === "lockstep"
+        ? [
+            [dependent, target],
+            [target, dependent],
+          ]
+        : [[dependent, target]];
+    });
+  const next = groupBy(links, ([from]) => from);
+  const found = new Set(ahead);
+  for (const key of found) for (const [, to] of next.get(key) ?? []) found.add(to);
+  return found;
+}

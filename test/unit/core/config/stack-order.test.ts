@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { findPromotedTogether, withDependencies } from "../../../../src/core/stacks/related.ts";
+import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
+
+/** Stacks a, b and c of one repository. */
+function configOf(stacks: readonly object[]): string {
+  return JSON.stringify({
+    cluster: { name: "demo", connect: "kubeconfig" },
+    stacks: stacks.map((each, index) => ({
+      name: "abc"[index],
+      source: { url: "https://git.example/team/shop", path: `p${index}` },
+      ...each,
+    })),
+  });
+}
+
+const promote = { branch: "production" };
+
+test.each([
+  ["names an unknown stack", [{ dependsOn: ["x"] }]],
+  ["names the stack itself", [{ dependsOn: ["a"] }]],
+  [
+    "cycle between the stacks a, b, c",
+    [{ dependsOn: ["b"] }, { dependsOn: ["c"] }, { dependsOn: ["a"] }],
+  ],
+  ["source branch", [{ promote: { branch: "main" } }]],
+  ["branch for reports", [{ promote: { branch: "lockstep/demo/b" } }, {}]],
+  ["remote repository", [{ promote, source: { url: "folder" } }]],
+  ["has no forge", [{ promote: { ...promote, pullRequest: true } }]],
+  ["other settings", [{ promote }, { promote: { ...promote, after: "1h" } }]],
+])("the configuration is rejected: %s", (message, stacks) => {
+  expect(briefConfig(configOf(stacks))).toEqual([expect.stringContaining(message)]);
+});
+
+test("indirect dependencies count, and stacks with one target branch are promoted together", () => {
+  const parsed = readConfig(
+    configOf([{ dependsOn: ["b"], promote }, { dependsOn: ["c"] }, { promote }]),
+  );
+  const all = parsed.ok ? parsed.value.config.stacks : [];
+  expect(withDependencies(all.slice(0, 1), all).map(({ name }) => name)).toEqual(["a", "b", "c"]);
+  expect(
+    all.map((each) =>
+      findPromotedTogether(each, all)
+        .map(({ name }) => name)
+        .join(),
+    ),
+  ).toEqual(["a,c", "", "a,c"]);
+});
