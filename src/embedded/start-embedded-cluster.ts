@@ -73,7 +73,7 @@ async function startOn(
     randomText,
     newUid: () => randomUUID(),
   };
-  const { certificate, token } = keepCredentials(folder, world.now());
+  const { certificate, token } = await keepCredentials(folder, world.now());
   seedCluster(world);
   const server = await startApiServer({ world, listen, token, certificate, onDefect });
   try {

@@ -8,7 +8,7 @@ export async function makeCertificate(
 ): Promise<{ readonly caFile: string; readonly keyFile: string }> {
   const caFile = join(folder, "ca.pem");
   const keyFile = join(folder, "key.pem");
-  const { cert, key } = selfSigned(Date.now());
+  const { cert, key } = await selfSigned(Date.now());
   await Promise.all([writeFile(caFile, cert), writeFile(keyFile, key, { mode: 0o600 })]);
   return { caFile, keyFile };
 }

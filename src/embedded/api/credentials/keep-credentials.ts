@@ -19,18 +19,21 @@ const RENEW_MS = 30 * 24 * 60 * 60 * 1000;
  * The certificate and the token of an earlier start, or new ones. They lie in `folder`, which exists, in files that only
  * the owner may read; `undefined` keeps nothing. `now` is epoch milliseconds.
  */
-export function keepCredentials(folder: string | undefined, now: number): Credentials {
-  if (folder === undefined) return { certificate: makeCertificate(now), token: newToken() };
+export async function keepCredentials(
+  folder: string | undefined,
+  now: number,
+): Promise<Credentials> {
+  if (folder === undefined) return { certificate: await makeCertificate(now), token: newToken() };
   for (const name of ["tls.key", "tls.crt", "token"]) sweepDrafts(join(folder, name));
-  return { certificate: keepCertificate(folder, now), token: keepToken(folder) };
+  return { certificate: await keepCertificate(folder, now), token: keepToken(folder) };
 }
 
-function keepCertificate(folder: string, now: number): Certificate {
+async function keepCertificate(folder: string, now: number): Promise<Certificate> {
   const keyFile = join(folder, "tls.key");
   const certFile = join(folder, "tls.crt");
   const kept = { key: readPrivateFile(keyFile) ?? "", cert: readPrivateFile(certFile) ?? "" };
   if (isGood(kept, now)) return kept;
-  const made = makeCertificate(now);
+  const made = await makeCertificate(now);
   writePrivateFile(keyFile, made.key);
   writePrivateFile(certFile, made.cert);
   return made;

@@ -48,7 +48,7 @@ test("the configuration takes for the embedded cluster exactly the hosts that it
     world: openWorld(),
     listen: { host, port: 0 },
     token: "t",
-    certificate: makeCertificate(Date.parse("2026-01-01T00:00:00Z")),
+    certificate: await makeCertificate(Date.parse("2026-01-01T00:00:00Z")),
     onDefect: () => undefined,
   });
   await expect(started).rejects.toThrow(`${host} is not one of ${LOOPBACK_HOSTS.join(", ")};`);

@@ -4,8 +4,8 @@ import { makeCertificate } from "../../../../src/embedded/api/credentials/make-c
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 
-test("a certificate that signs itself, for this machine, for five years", () => {
-  const { key, cert } = makeCertificate(NOW);
+test("a certificate that signs itself, for this machine, for five years", async () => {
+  const { key, cert } = await makeCertificate(NOW);
   const certificate = new X509Certificate(cert);
   expect(certificate.subjectAltName).toBe(
     "DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1",
@@ -19,16 +19,18 @@ test("a certificate that signs itself, for this machine, for five years", () => 
   expect(new Date(certificate.validTo).toISOString()).toBe("2031-02-28T12:00:00.000Z");
 });
 
-test("times from 2050 on are written with four digits of the year", () => {
-  const { cert } = makeCertificate(Date.parse("2049-06-01T00:00:00Z"));
+test("times from 2050 on are written with four digits of the year", async () => {
+  const { cert } = await makeCertificate(Date.parse("2049-06-01T00:00:00Z"));
   const { validFrom, validTo } = new X509Certificate(cert);
   expect(`${new Date(validFrom).getUTCFullYear()} ${new Date(validTo).getUTCFullYear()}`).toBe(
     "2049 2054",
   );
 });
 
-test("two certificates share neither key nor serial number", () => {
-  const certificates = [1, 2].map(() => new X509Certificate(makeCertificate(NOW).cert));
+test("two certificates share neither key nor serial number", async () => {
+  const certificates = await Promise.all(
+    [1, 2].map(async () => new X509Certificate((await makeCertificate(NOW)).cert)),
+  );
   const [a, b] = certificates.map(({ serialNumber }) => serialNumber);
   expect(a).not.toBe(b);
 });
