@@ -1,7 +1,7 @@
 import type { LookupFunction } from "node:net";
 import { Agent, type Dispatcher } from "undici";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
-import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
+import { parseJson } from "../../core/object/json.ts";
 import {
   type ExternalAnswer,
   type ExternalFault,
@@ -85,7 +85,10 @@ async function readAnswer(
     if (sizeBytes > ANSWER_BYTES_MAX) return { kind: "unreachable", fault: "too-large" };
     chunks.push(chunk);
   }
-  const version = readExternalVersion(endpoint, parseJson(Buffer.concat(chunks).toString("utf8")));
+  const version = readExternalVersion(
+    endpoint,
+    parseJson(Buffer.concat(chunks).toString("utf8")) ?? null,
+  );
   return version === undefined
     ? { kind: "unreachable", fault: "no-version" }
     : { kind: "version", version };
@@ -99,15 +102,4 @@ function ignoreCut(): void {
 function faultOf(status: number): ExternalFault {
   if (status >= 300 && status < 400) return "redirected";
   return FAULT_OF_STATUS[status] ?? "other-status";
-}
-
-/** What is no JSON counts as `null`. */
-function parseJson(text: string): Json {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isJsonObject(value) || isJsonList(value) ? value : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
 }

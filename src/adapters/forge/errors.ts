@@ -1,6 +1,6 @@
 import { ForgeError, type ForgeErrorCode } from "../../core/base/errors.ts";
 import { maskCredentials as maskShapes } from "../../core/base/masking.ts";
-import { visibleText } from "../../core/base/text.ts";
+import { truncate, visibleText } from "../../core/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 
@@ -162,7 +162,7 @@ const LENGTH_MAX = 200;
 export function quoteForge(json: Json | undefined, secrets: readonly string[]): string {
   const said = [...messagesOf(json), ...errorsOf(json)].join("; ");
   const masked = visibleText(maskShapes(maskCredentials(said, secrets)));
-  return masked.length > LENGTH_MAX ? `${masked.slice(0, LENGTH_MAX - 1)}…` : masked;
+  return truncate(masked, LENGTH_MAX);
 }
 
 function messagesOf(json: Json | undefined): readonly string[] {

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { type Dispatcher, request } from "undici";
 import { ForgeError, SourceError } from "../../core/base/errors.ts";
-import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
+import { type Json, parseJson } from "../../core/object/json.ts";
+import { singleHeaders } from "../http/headers.ts";
 import { createHttpsAgent } from "../http/https-agent.ts";
 import { translateNetworkError } from "../http/network-errors.ts";
 import { quoteForge, translateForgeRefusal } from "./errors.ts";
@@ -147,7 +148,7 @@ export class ForgeHttp {
       signal,
     });
     const text = await this.#readText(response.body);
-    const json = parseJson(text);
+    const json = text.trim() === "" ? null : parseJson(text);
     return {
       status: response.statusCode,
       headers: singleHeaders(response.headers),
@@ -222,27 +223,6 @@ function parseUrl(text: string): URL {
   throw new ForgeError(
     "unreachable",
     "reports.pullRequest.api is not a valid URL: set it to the base URL of the forge's API",
-  );
-}
-
-/** `null` for an empty text, `undefined` for what is no JSON. */
-function parseJson(text: string): Json | undefined {
-  if (text.trim() === "") return null;
-  try {
-    const value: unknown = JSON.parse(text);
-    return isJsonObject(value) || isJsonList(value) ? value : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}
-
-function singleHeaders(headers: Dispatcher.ResponseData["headers"]): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [
-      name,
-      Array.isArray(value) ? value.join(", ") : (value ?? ""),
-    ]),
   );
 }
 

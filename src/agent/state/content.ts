@@ -3,6 +3,7 @@ import { isWithinScope } from "../../core/inventory/apply-set.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import { isSameStatusText, parseStatusText } from "../../core/inventory/status-text.ts";
 import { isSameSuspension } from "../../core/inventory/suspension.ts";
+import { parseJson } from "../../core/object/json.ts";
 
 /** Records a revision. A prune confirmation ends with its own revision; one for another commit may be for a tip not yet fetched. */
 export function withRevision(
@@ -40,11 +41,6 @@ function areSameEnds(a: StackParent["endedJobs"], b: StackParent["endedJobs"]): 
 
 /** People can edit the ConfigMap, so invalid text counts as no status. */
 export function readStatus(text: string): StackStatus | undefined {
-  if (text === "") return undefined;
-  try {
-    return parseStatusText(JSON.parse(text));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const json = parseJson(text);
+  return json === undefined ? undefined : parseStatusText(json);
 }

@@ -18,6 +18,7 @@ import { showProblems, showRefusal } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderJson } from "../output/json.ts";
 import { ageText } from "../status/age.ts";
+import { padText } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { paintLines } from "../terminal/paint.ts";
 import { printable } from "../terminal/printable.ts";
@@ -151,8 +152,8 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
       ...rows.map(
         (row): Line => [
           "  ",
-          { text: pad(row.who, who), tone: row.tone },
-          `  ${pad(row.age, age)}  ${row.what}`,
+          { text: padText(row.who, who), tone: row.tone },
+          `  ${padText(row.age, age)}  ${row.what}`,
           ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
         ],
       ),
@@ -250,9 +251,4 @@ function nameOf({
 
 function widest(texts: readonly string[]): number {
   return Math.max(0, ...texts.map((text) => textWidth(printable(text))));
-}
-
-function pad(text: string, columns: number): string {
-  const shown = printable(text);
-  return shown + " ".repeat(Math.max(0, columns - textWidth(shown)));
 }

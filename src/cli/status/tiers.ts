@@ -6,6 +6,7 @@ import {
   nameObjects,
   PHASE_NAMES,
 } from "../../core/messages/objects.ts";
+import { padText } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { printable } from "../terminal/printable.ts";
 import { textWidth } from "../terminal/text-width.ts";
@@ -13,7 +14,7 @@ import { describeBlocker, describeNotes } from "./descriptions.ts";
 
 /** Objects at rest that are listed one by one; with more of them in the stack, each tier only counts them. */
 const SETTLED_MAX = 20;
-/** Columns up to which names are padded. */
+/** Columns up to which names are padText. */
 const NAME_COLUMNS_MAX = 60;
 const PHASE_COLUMNS = Math.max(...Object.values(PHASE_NAMES).map((name) => name.length));
 
@@ -62,7 +63,7 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
   const { id, phase, version } = object;
   return [
     [
-      `    ${padded(view.name(id), view.columns)}  `,
+      `    ${padText(view.name(id), view.columns)}  `,
       { text: PHASE_NAMES[phase], tone: TONES[phase] },
       `${" ".repeat(PHASE_COLUMNS - PHASE_NAMES[phase].length)}  `,
       describeVersion(version),
@@ -70,9 +71,4 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
     ...object.blockers.map((each): Line => [`      ${describeBlocker(each, view)}`]),
     ...describeNotes(object, view.nowMs).map((text): Line => [`      ${text}`]),
   ];
-}
-
-function padded(text: string, columns: number): string {
-  const harmless = printable(text);
-  return harmless + " ".repeat(Math.max(0, columns - textWidth(harmless)));
 }

@@ -42,3 +42,8 @@ export function wrapText(text: string, columns: number): readonly string[] {
   }
   return lines;
 }
+
+export function padText(text: string, columns: number): string {
+  const shown = printable(text);
+  return shown + " ".repeat(Math.max(0, columns - textWidth(shown)));
+}

@@ -1,3 +1,5 @@
+import { truncate } from "./text.ts";
+
 const MASK = "(credentials)";
 
 /** Shapes in which credentials stand in texts, each with what is left of them. Linear in the text's length. */
@@ -39,7 +41,7 @@ const SHORT_TEXT_MAX = 40;
 /** What other people wrote as a value, fit for a sentence: without credentials, cut where it is long. */
 export function shortText(text: string): string {
   const masked = maskCredentials(text);
-  return masked.length > SHORT_TEXT_MAX ? `${masked.slice(0, SHORT_TEXT_MAX - 1)}…` : masked;
+  return truncate(masked, SHORT_TEXT_MAX);
 }
 
 const TEXT_MAX = 1024;
@@ -47,5 +49,5 @@ const TEXT_MAX = 1024;
 /** What may be shown of a name that other people gave: without credentials, and not longer than a name may be. */
 export function showText(text: string): string {
   const masked = maskCredentials(text);
-  return masked.length > TEXT_MAX ? `${masked.slice(0, TEXT_MAX - 1)}…` : masked;
+  return truncate(masked, TEXT_MAX);
 }

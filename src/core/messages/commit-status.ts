@@ -1,6 +1,6 @@
 import { maskCredentials } from "../base/masking.ts";
 import type { Problem } from "../base/problem.ts";
-import { countText } from "../base/text.ts";
+import { countText, truncate } from "../base/text.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRefused } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
@@ -77,5 +77,5 @@ function cut(text: string, max: number): string {
   const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
   // GitHub refuses a description with characters above U+FFFF.
   const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");
-  return line.length <= max ? line : `${line.slice(0, max - 1)}…`;
+  return truncate(line, max);
 }

@@ -1,4 +1,4 @@
-import { visibleText } from "../base/text.ts";
+import { truncate, visibleText } from "../base/text.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 
 /** Characters of other people's text; the JSON file has more of it. */
@@ -102,5 +102,5 @@ const COMMIT_TEXT_MAX = 80;
  */
 export function commitText(text: string): string {
   const plain = breakCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));
-  return plain.length <= COMMIT_TEXT_MAX ? plain : `${plain.slice(0, COMMIT_TEXT_MAX - 1)}…`;
+  return truncate(plain, COMMIT_TEXT_MAX);
 }

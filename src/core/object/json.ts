@@ -92,3 +92,13 @@ function childOf(value: Json | undefined, step: Step): Json | undefined {
   const mayBeInherited = typeof child === "function" || step === "__proto__";
   return mayBeInherited && !Object.hasOwn(value, step) ? undefined : child;
 }
+
+/** `undefined` if the text is not valid JSON. */
+export function parseJson(text: string): Json | undefined {
+  try {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
+    return JSON.parse(text) as Json;
+  } catch {
+    return undefined;
+  }
+}

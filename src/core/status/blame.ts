@@ -12,7 +12,7 @@ import { redactValue, showPath } from "../documents/redaction.ts";
 import { allowChange } from "../drift/allowed-changes.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
 import type { Manifest } from "../manifest/manifest.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../object/json.ts";
+import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { type ObjectId, objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
@@ -28,7 +28,7 @@ import {
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
+import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import {
   findAllowRule,
   inferAllowance,
@@ -133,11 +133,6 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
       .toSorted((a, b) => compareOwners(a, b, rules))
       .map((entry) => describeOwner(entry, where, rules)),
   };
-}
-
-function valueIn(body: JsonObject, path: FieldPath): Json | undefined {
-  const found = resolvePath(body, path);
-  return found.kind === "found" ? found.value : undefined;
 }
 
 function describeOwner(

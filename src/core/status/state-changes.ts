@@ -1,5 +1,5 @@
 import { maskCredentials } from "../base/masking.ts";
-import { countText, shortCommit, visibleText } from "../base/text.ts";
+import { countText, shortCommit, truncate, visibleText } from "../base/text.ts";
 import type { Notification } from "../documents/notification.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { findChangedObjects, isOff } from "../documents/status-predicates.ts";
@@ -111,7 +111,7 @@ function contestedFields({ fights }: StackStatus): ReadonlySet<string> {
 function limitDetails(details: readonly string[]): readonly string[] {
   const lines = details.slice(0, DETAILS_MAX).map((each) => {
     const line = visibleText(maskCredentials(each));
-    return line.length > DETAIL_LENGTH_MAX ? `${line.slice(0, DETAIL_LENGTH_MAX - 1)}…` : line;
+    return truncate(line, DETAIL_LENGTH_MAX);
   });
   const omitted = details.length - lines.length;
   return omitted === 0 ? lines : [...lines, `and ${omitted} more`];

@@ -1,5 +1,11 @@
 import { utf8Size } from "../../core/base/encoding.ts";
-import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  objectAt,
+  parseJson,
+  textAt,
+} from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/fields/field-set.ts";
 import { goJsonText } from "../schema/scalars/go-json-text.ts";
@@ -61,12 +67,6 @@ function sizeOf(annotations: JsonObject): number {
 }
 
 function parseObject(text: string): JsonObject | undefined {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return isJsonObject(parsed) ? parsed : undefined;
-  } catch (error) {
-    // The annotation is anybody's text.
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const parsed = parseJson(text);
+  return isJsonObject(parsed) ? parsed : undefined;
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isJsonObject, numberAt, textAt } from "../../core/object/json.ts";
+import { isJsonObject, numberAt, parseJson, textAt } from "../../core/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { noFile } from "./not-writable.ts";
 import { processBirth } from "./process-birth.ts";
@@ -90,15 +90,6 @@ function parseHolder(text: string): Holder | undefined {
   const pid = numberAt(value, "pid");
   const birth = textAt(value, "birth");
   return pid === undefined || birth === undefined ? undefined : { pid, birth };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // A lock that was not written to its end holds nobody.
-    return undefined;
-  }
 }
 
 function removeLock(path: string, text: string): void {

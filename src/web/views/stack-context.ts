@@ -1,3 +1,4 @@
+import { addTo } from "../../core/base/group-by.ts";
 import type { ObjectStatus } from "../../core/documents/status-document.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -62,10 +63,4 @@ function chooseShown(objects: readonly ObjectStatus[]): readonly ObjectStatus[] 
   return objects
     .toSorted((a, b) => Number(a.phase === "Ready") - Number(b.phase === "Ready"))
     .slice(0, CARDS_MAX);
-}
-
-function addTo(map: Map<string, SceneEdge[]>, key: string, edge: SceneEdge): void {
-  const known = map.get(key);
-  if (known === undefined) map.set(key, [edge]);
-  else known.push(edge);
 }

@@ -1,4 +1,4 @@
-import { isJsonObject } from "../../core/object/json.ts";
+import { isJsonObject, parseJson } from "../../core/object/json.ts";
 
 /** Where GitHub, Gitea, Forgejo and GitLab write the URLs of the repository that an event is about. */
 const SECTIONS = ["repository", "project"] as const;
@@ -35,13 +35,4 @@ export function isHookType(contentType: string): boolean {
 
 function isForm(contentType: string): boolean {
   return /^application\/x-www-form-urlencoded\s*(?:;|$)/i.test(contentType);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }

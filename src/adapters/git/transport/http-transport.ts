@@ -3,6 +3,7 @@ import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git
 import { type Dispatcher, request } from "undici";
 import { SourceError } from "../../../core/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
+import { singleHeaders } from "../../http/headers.ts";
 import { createHttpsAgent } from "../../http/https-agent.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
@@ -268,13 +269,4 @@ async function readCa(path: string): Promise<string> {
       error,
     );
   }
-}
-
-function singleHeaders(headers: Dispatcher.ResponseData["headers"]): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [
-      name,
-      Array.isArray(value) ? value.join(", ") : (value ?? ""),
-    ]),
-  );
 }

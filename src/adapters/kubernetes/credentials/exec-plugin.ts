@@ -7,6 +7,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
+  parseJson,
   textAt,
 } from "../../../core/object/json.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
@@ -158,10 +159,8 @@ async function run(
 }
 
 function parseCredential(output: string, command: string): IssuedCredential {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(output);
-  } catch {
+  const parsed = parseJson(output);
+  if (parsed === undefined) {
     throw new Error(`${command} did not print an ExecCredential as JSON`);
   }
   const status = isJsonObject(parsed) ? objectAt(parsed, "status") : undefined;

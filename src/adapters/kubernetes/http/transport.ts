@@ -1,7 +1,7 @@
 import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { isJsonObject, type JsonObject } from "../../../core/object/json.ts";
+import { isJsonObject, type JsonObject, parseJson } from "../../../core/object/json.ts";
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 
@@ -207,12 +207,7 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
 
 /** Proxies and the server's own mux answer in plain text. */
 function parseBody(text: string): JsonObject {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-  }
+  const value = parseJson(text);
   return isJsonObject(value) ? value : { message: text.trim() };
 }
 

@@ -1,11 +1,11 @@
 import { groupBy } from "../../base/group-by.ts";
 import type { Problem } from "../../base/problem.ts";
 import type { Lint } from "../../manifest/manifest.ts";
-import { textAt } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject, ObjectProblem } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
+import { crdsByKind } from "../model/object-set.ts";
 import { annotationProblem, readAnnotation } from "./annotation.ts";
 
 const KEY = "argocd.argoproj.io/sync-wave";
@@ -78,23 +78,13 @@ function withEarlierRoots(set: ObjectSet, written: Waves): Waves {
       namespace: "",
       name: id.namespace,
     });
-    for (const root of [namespace, crds.get(kindKey(id))]) {
+    const crd = crds.get(kindKey(id));
+    for (const root of [namespace, crd && objectKey(crd)]) {
       const present = root === undefined ? undefined : earliest.get(root);
       if (root !== undefined && present !== undefined) earliest.set(root, Math.min(present, wave));
     }
   }
   return earliest;
-}
-
-function crdsByKind(set: ObjectSet): ReadonlyMap<string, ObjectKey> {
-  const crds = set.byKind.get("CustomResourceDefinition.apiextensions.k8s.io") ?? [];
-  return new Map(
-    crds.map(({ id, body }) => {
-      const group = textAt(body, "spec", "group") ?? "";
-      const kind = textAt(body, "spec", "names", "kind") ?? "";
-      return [kindKey({ group, kind }), objectKey(id)];
-    }),
-  );
 }
 
 function countEdges(groups: readonly (readonly GraphObject[])[]): number {

@@ -2,7 +2,7 @@ import { groupBy } from "../../base/group-by.ts";
 import type { ScopeOf } from "../../manifest/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
 import { indexLabels, type LabelIndex } from "../../object/label-index.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { PodTemplates } from "../../references/pod-specs.ts";
 import type { GraphObject } from "./graph-object.ts";
 
@@ -92,4 +92,16 @@ function definedScopes(
     const isCluster = textAt(body, "spec", "scope") === "Cluster";
     return [kindKey({ group, kind }), isCluster ? "cluster" : "namespaced"];
   });
+}
+
+/** The CRDs in the set, by the kind that they define. */
+export function crdsByKind(set: ObjectSet): ReadonlyMap<string, ObjectId> {
+  const crds = set.byKind.get("CustomResourceDefinition.apiextensions.k8s.io") ?? [];
+  return new Map(
+    crds.map(({ id, body }) => {
+      const group = textAt(body, "spec", "group") ?? "";
+      const kind = textAt(body, "spec", "names", "kind") ?? "";
+      return [kindKey({ group, kind }), id];
+    }),
+  );
 }

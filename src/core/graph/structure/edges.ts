@@ -1,11 +1,12 @@
 import { groupBy } from "../../base/group-by.ts";
-import { type JsonObject, objectAt, textAt, valueAt } from "../../object/json.ts";
+import { type JsonObject, objectAt, valueAt } from "../../object/json.ts";
 import { indexLabels, type LabelIndex, selectByLabels } from "../../object/label-index.ts";
 import { podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
 import type { GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
+import { crdsByKind } from "../model/object-set.ts";
 import { findNeeds, type Need } from "./needs.ts";
 
 /**
@@ -19,9 +20,11 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   return set.objects.flatMap((object) => {
     const self = objectKey(object.id);
     const needs = findNeeds(object, set.templates);
+    const crd = crds.get(kindKey(object.id));
+    const definition: readonly Need[] = crd === undefined ? [] : [{ id: crd, gate: "ready" }];
     return [
       ...namespaceOf(object),
-      ...(crds.get(kindKey(object.id)) ?? []),
+      ...definition,
       ...needs,
       ...needs.flatMap((each) => answering(each, set, pods)),
       ...disruptedBy(object, pods),
@@ -41,17 +44,6 @@ function namespaceOf({ id }: GraphObject): readonly Need[] {
   if (id.namespace === "") return [];
   const namespace = { group: "", kind: "Namespace", namespace: "", name: id.namespace };
   return [{ id: namespace, gate: "exists" }];
-}
-
-function crdsByKind(set: ObjectSet): ReadonlyMap<string, readonly Need[]> {
-  const crds = set.byKind.get("CustomResourceDefinition.apiextensions.k8s.io") ?? [];
-  return new Map(
-    crds.map(({ id, body }) => {
-      const group = textAt(body, "spec", "group") ?? "";
-      const kind = textAt(body, "spec", "names", "kind") ?? "";
-      return [kindKey({ group, kind }), [{ id, gate: "ready" }]];
-    }),
-  );
 }
 
 type PodMakers = ReadonlyMap<string, LabelIndex<GraphObject>>;

@@ -1,3 +1,4 @@
+import { addTo } from "../../base/group-by.ts";
 import { type FieldNode, type FieldSet, isLeaf } from "./field-set.ts";
 import type { FieldPath } from "./path.ts";
 
@@ -53,12 +54,6 @@ function shapeAt(sets: readonly FieldSet[], isAtomic: boolean): MergeShape {
 
 function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
   for (const set of sets) yield* set.nodes.values();
-}
-
-function addTo(fields: Map<string, FieldNode[]>, name: string, node: FieldNode): void {
-  const same = fields.get(name);
-  if (same === undefined) fields.set(name, [node]);
-  else same.push(node);
 }
 
 /** Most places are leaves. */

@@ -89,3 +89,8 @@ function fits(
   // An item without any of the keys says nothing about which item it is.
   return present > 0;
 }
+
+export function valueIn(body: Json, path: FieldPath): Json | undefined {
+  const found = resolvePath(body, path);
+  return found.kind === "found" ? found.value : undefined;
+}

@@ -10,7 +10,7 @@ import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import { type DriftDecision, isToRevert } from "./detection.ts";
-import { isRevertAsked, scopeOf } from "./revert.ts";
+import { isWritable, scopeOf } from "./revert.ts";
 
 /** What one look says of the fights for one object. */
 export interface FightDecision {
@@ -30,20 +30,13 @@ export function decideFights(
 ): FightDecision | undefined {
   if (drift.isAsking || drift.isUnsettled) return undefined;
   const at = { rules: rules.fights, nowMs };
-  const takings = takesBack(item) ? findTakings(item, drift) : [];
+  const takings = isWritable(item) ? findTakings(item, drift) : [];
   const fights = noteTaken(item.memory.fights, takings, at);
   const time = chooseRevertTime(fights, takings, at);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
   // A person's word does not wait.
   const isPutOff = !isDue && item.request?.scope === undefined;
   return { fights, takings, time, isHeldOff: takings.length > 0 && isPutOff };
-}
-
-/** Where nothing is taken back nobody fights. */
-function takesBack(item: ObjectCase): boolean {
-  const { mode } = item.mode;
-  const isMadeAgain = mode === "create-only" && item.live === undefined;
-  return mode === "enforce" || isMadeAgain || isRevertAsked(item);
 }
 
 function findTakings(item: ObjectCase, { found }: DriftDecision): readonly Taking[] {

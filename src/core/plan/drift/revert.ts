@@ -2,10 +2,10 @@ import type { FoundDrift } from "../../drift/context.ts";
 import { NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { LeftPlaces } from "../../drift/fights/summary.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
+import { isJsonEqual, type JsonObject } from "../../object/json.ts";
 import { EMPTY_SET } from "../../ownership/fields/field-set.ts";
 import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
-import { resolvePath } from "../../ownership/fields/resolution.ts";
+import { valueIn } from "../../ownership/fields/resolution.ts";
 import { findRelease, type ReleasedPath } from "../../released/released-path.ts";
 import { replaceReleased } from "../../released/replacement.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
@@ -123,11 +123,13 @@ function isSame(a: JsonObject, b: JsonObject, place: FieldPath): boolean {
   return left !== undefined && right !== undefined && isJsonEqual(left, right);
 }
 
-function valueIn(body: JsonObject, place: FieldPath): Json | undefined {
-  const found = resolvePath(body, place);
-  return found.kind === "found" ? found.value : undefined;
-}
-
 function asReleased(place: FieldPath): ReleasedPath {
   return { kind: "place", path: formatPath(place), by: "ignore", holder: "ownership.allow" };
+}
+
+/** `observe` and `off` write nothing; `create-only` nothing that exists; but for what a person asks for. */
+export function isWritable(item: ObjectCase): boolean {
+  const { mode } = item.mode;
+  const isCreated = mode === "create-only" && item.live === undefined;
+  return mode === "enforce" || isCreated || isRevertAsked(item);
 }

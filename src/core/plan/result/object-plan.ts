@@ -12,7 +12,7 @@ import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
 import { type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
 import { learnReceiptKind } from "../drift/receipt.ts";
-import { isRevertAsked } from "../drift/revert.ts";
+import { isWritable } from "../drift/revert.ts";
 import type { Look, ObjectMemory, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
 import { isBeside, type ObjectPlan, type PlannedDrift, type WriteStep } from "../model/plan.ts";
@@ -144,13 +144,6 @@ function learnLook(
 /** Since when sources differ from what the pods know. */
 function findChangeTime({ memory, restart }: ObjectCase, nowMs: number): number | undefined {
   return restart.changed.length === 0 ? undefined : (memory.sourcesChangedAtMs ?? nowMs);
-}
-
-/** `observe` and `off` write nothing; `create-only` nothing that exists; but for what a person asks for. */
-function isWritable(item: ObjectCase): boolean {
-  const { mode } = item.mode;
-  const isCreated = mode === "create-only" && item.live === undefined;
-  return mode === "enforce" || isCreated || isRevertAsked(item);
 }
 
 function earliest(times: readonly (number | undefined)[]): number | undefined {

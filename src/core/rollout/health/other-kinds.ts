@@ -1,4 +1,4 @@
-import { isJsonList, type JsonObject, listAt, textAt } from "../../object/json.ts";
+import { isJsonList, type JsonObject, listAt, parseJson, textAt } from "../../object/json.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
@@ -73,10 +73,6 @@ function withAnnotatedConditions(object: JsonObject): JsonObject {
     "autoscaling.alpha.kubernetes.io/conditions",
   );
   if (text === undefined || textAt(object, "apiVersion") !== "autoscaling/v1") return object;
-  try {
-    const conditions: unknown = JSON.parse(text);
-    return isJsonList(conditions) ? { ...object, status: { conditions } } : object;
-  } catch {
-    return object;
-  }
+  const conditions = parseJson(text);
+  return isJsonList(conditions) ? { ...object, status: { conditions } } : object;
 }
