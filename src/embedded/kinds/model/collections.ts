@@ -12,7 +12,6 @@ export const SERVICE_ACCOUNTS: Collection = { group: "", plural: "serviceaccount
 export const SERVICES: Collection = { group: "", plural: "services" };
 export const VOLUME_CLAIMS: Collection = { group: "", plural: "persistentvolumeclaims" };
 export const VOLUMES: Collection = { group: "", plural: "persistentvolumes" };
-export const CONTROLLER_REVISIONS: Collection = { group: "apps", plural: "controllerrevisions" };
 export const DAEMON_SETS: Collection = { group: "apps", plural: "daemonsets" };
 export const DEPLOYMENTS: Collection = { group: "apps", plural: "deployments" };
 export const REPLICA_SETS: Collection = { group: "apps", plural: "replicasets" };

@@ -1,10 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/object/json.ts";
-import {
-  CONTROLLER_REVISIONS,
-  PODS,
-  VOLUME_CLAIMS,
-} from "../../../../src/embedded/kinds/model/collections.ts";
+import { PODS, VOLUME_CLAIMS } from "../../../../src/embedded/kinds/model/collections.ts";
 import {
   briefPods,
   type ControllerWorld,
@@ -12,6 +8,8 @@ import {
   openControllerWorld,
 } from "../../../support/embedded/controller-world.ts";
 import { withTag, workload } from "../../../support/manifests/workload-manifests.ts";
+
+const CONTROLLER_REVISIONS = { group: "apps", plural: "controllerrevisions" };
 
 const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
 
