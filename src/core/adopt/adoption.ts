@@ -27,10 +27,26 @@ export type UnadoptedReason =
   | "secret"
   /** RBAC or an admission webhook, and nobody asked for these. */
   | "rights"
-  /** A build made the manifest: no file says the value itself. */
+  /** No edit of the overlay renders the live value. */
   | "kustomize"
-  /** A chart or variables produced the manifest. */
+  /** The value comes from a variable, or a plain manifest uses variables. */
   | "rendered"
+  /** A template generates the field anew on each render. */
+  | "generated"
+  /** No single value of the chart accounts for the field. */
+  | "no-value"
+  /** The stack has no unencrypted values file of its own. */
+  | "no-values-file"
+  /** Other overlays or stacks build on the kustomization. */
+  | "shared-base"
+  /** The edits that render the live value change something else too. */
+  | "side-effects"
+  /** The build fails without any edit. */
+  | "render-failed"
+  /** The time for trial renders ran out. */
+  | "search-limit"
+  /** A report would mask or cut the value, so no pull request carries it. */
+  | "masked"
   /** The file is encrypted, or the object holds secret values. */
   | "encrypted"
   /** The whole object is gone: its manifest is a person's to delete. */

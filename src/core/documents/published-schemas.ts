@@ -29,6 +29,14 @@ const UNADOPTED_REASONS = [
   "unclear-path",
   "too-large",
   "no-safe-edit",
+  "generated",
+  "no-value",
+  "no-values-file",
+  "shared-base",
+  "side-effects",
+  "render-failed",
+  "search-limit",
+  "masked",
 ] as const satisfies readonly UnadoptedReason[];
 
 /** Why a live value is in no adopt edit. */

@@ -17,7 +17,19 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   kustomize:
     "kustomize builds this object: change the base, the overlay or the patch that sets the value",
   rendered:
-    "a chart or variables produce this object: change the values, the variable or the template",
+    "variables are substituted here, and their values stay out of Git: change the variable or the manifest",
+  generated: "the chart generates this field on each render, and its value stays out of Git",
+  "no-value":
+    "no single chart value was found that sets this field: change the values or the template",
+  "no-values-file":
+    "the stack has no unencrypted values file of its own: add one at the end of helm.valuesFiles",
+  "shared-base":
+    "other overlays or stacks build on this kustomization: give the stack an overlay of its own",
+  "side-effects":
+    "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
+  "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
+  "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
+  masked: "the value looks like a credential or is over 1 KiB: review it, then run lockstep adopt",
   encrypted:
     "the object holds secret values: edit its file with sops, or change the Secret that provides them",
   "missing-object":
@@ -45,6 +57,7 @@ export function explainPullRequest({ number, url, offered, base }: PullRequestSt
   if (base !== undefined) {
     return `pull request ${number} proposes ${changes} to ${base}, which is not the synced branch; Lockstep will not update it or open another until it is retargeted, merged or closed: ${url}`;
   }
+  if (offered === 0) return `pull request ${number} reports drift that cannot be adopted: ${url}`;
   return `pull request ${number} proposes adopting ${changes} into Git: ${url}`;
 }
 
