@@ -1,14 +1,17 @@
 import { deepStrictEqual } from "node:assert";
 import { dequal } from "dequal";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import type { ObjectKey } from "../../src/core/object/object-id.ts";
-import { objectKey } from "../../src/core/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
 import type { Look } from "../../src/core/plan/model/look.ts";
 import type { Plan } from "../../src/core/plan/model/plan.ts";
 import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { Planner } from "../../src/core/plan/planner.ts";
-import type { PassRecord, PassSummary } from "../../src/core/status/summary.ts";
-import { StatusSummarizer, summarizePass } from "../../src/core/status/summary.ts";
+import {
+  type PassRecord,
+  type PassSummary,
+  StatusSummarizer,
+  summarizePass,
+} from "../../src/core/status/summary.ts";
 import type { Commit } from "./commit.ts";
 
 /** The incremental planner and summarizer. Each result is compared with one made from scratch, and a difference throws. */
@@ -21,8 +24,8 @@ export class CheckedPlanner {
     this.#source = source;
   }
 
-  plan(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Plan {
-    const plan = this.#planner.plan(look, changed);
+  *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
+    const plan = yield* this.#planner.planInSteps(look, changed);
     if (changed === "all") return plan;
     const earlier = {
       keys: () => look.earlier.keys(),

@@ -24,7 +24,7 @@ import { EventRecorder } from "./event-recorder.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
 import { readMany } from "./resources/bulk-read.ts";
-import { findKindsOf, NAMES_ONLY } from "./resources/kind-search.ts";
+import { KindSearch, NAMES_ONLY } from "./resources/kind-search.ts";
 import { listPages } from "./resources/list.ts";
 import {
   describeSelection,
@@ -51,6 +51,7 @@ export class KubernetesCluster implements ClusterPort {
   readonly #options: KubernetesClusterOptions;
   readonly #discovery: Discovery;
   readonly #kindFacts: KindFactsReader;
+  readonly #kindSearch = new KindSearch();
   readonly #events: EventRecorder;
   readonly #informers: InformerPool;
   /** The informers of all identities on this connection. */
@@ -147,7 +148,7 @@ export class KubernetesCluster implements ClusterPort {
     group?: string,
     namespaces?: readonly string[],
   ): Promise<KindsOf> {
-    return findKindsOf(labelSelector, {
+    return this.#kindSearch.find(labelSelector, {
       client: this.#client,
       known: await this.#discovery.all(),
       group,

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { memoizeScan } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { pathText } from "../../core/base/text.ts";
 import {
@@ -41,7 +42,7 @@ export class GeneratedValues {
     if (this.#active?.desired !== desired) {
       this.#active = {
         desired,
-        generating: desired.manifests.filter((each) => fieldsOf(each).length > 0),
+        generating: findGenerating(desired.manifests),
         kept: desired,
       };
     }
@@ -131,3 +132,7 @@ function describeConflict({ id, place }: Manifest, { path }: GeneratedField): Pr
       "the value set explicitly in the chart's values, or the live field edited to the new form",
   };
 }
+
+const findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
+  manifests.filter((each) => fieldsOf(each).length > 0),
+);

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { put } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
@@ -30,6 +31,9 @@ import { Snapshot } from "./snapshot.ts";
 /** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
 const ROUNDS_MAX = 12;
 
+/** A full plan of a large stack takes seconds. Leases, probes and other stacks get a turn after this many objects. */
+const STEPS_AT_ONCE = 200;
+
 /** It has no kind, so its keyed digest appears on no workload and stays secret. */
 const NO_CONTENT = {};
 
@@ -40,7 +44,7 @@ interface Parts extends QueryParts {
   readonly dependencies: StackDependencies;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
-  readonly planner: Pick<Planner, "plan">;
+  readonly planner: Pick<Planner, "planInSteps">;
 }
 
 export interface PlannedPass {
@@ -109,7 +113,7 @@ export class PlannerState {
     const { cache, siblings } = this.#parts;
     const { index, ...first } = await this.#observe(active, options);
     let look: Look = first;
-    let plan = this.#planOnce(look);
+    let plan = await this.#planOnce(look);
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.questions.length > 0 && round < ROUNDS_MAX; round += 1) {
@@ -132,7 +136,7 @@ export class PlannerState {
         if (answers.some(({ ask }) => ask === "siblings")) {
           look = { ...look, siblings: siblings.describe(cache.orphans) };
         }
-        plan = this.#planOnce(look);
+        plan = await this.#planOnce(look);
       }
     } finally {
       this.#isQuerying = false;
@@ -256,12 +260,17 @@ export class PlannerState {
     }
   }
 
-  #planOnce(look: Look): Plan {
+  async #planOnce(look: Look): Promise<Plan> {
     const changed = this.#snapshot.takeChanged();
     const input = this.#generated.keepIn(look, changed);
     for (const key of changed) this.#touched.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
-    return this.#parts.planner.plan(input, isFull ? "all" : changed);
+    const steps = this.#parts.planner.planInSteps(input, isFull ? "all" : changed);
+    for (let count = 1; ; count += 1) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (count % STEPS_AT_ONCE === 0) await setImmediate();
+    }
   }
 }

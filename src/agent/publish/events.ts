@@ -1,5 +1,6 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import { groupBy } from "../../core/base/group-by.ts";
+import { findReplaced } from "../../core/base/memoize.ts";
 import type {
   DriftStatus,
   FightStatus,
@@ -13,6 +14,7 @@ import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
 import { uidOf } from "../../core/object/live-object.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
+import type { PassSummary } from "../../core/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
@@ -33,7 +35,8 @@ export async function recordEvents(
     plan,
     previous,
     drift,
-  }: {
+    positions,
+  }: Pick<PassSummary, "positions"> & {
     readonly plan: Plan;
     readonly previous: StackStatus;
     readonly drift: readonly DriftStatus[];
@@ -49,24 +52,30 @@ export async function recordEvents(
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
-  // An unchanged object keeps the identity of its status.
-  function findChanged(one: StackStatus, other: StackStatus): readonly ObjectStatus[] {
-    return one.objects.filter((each, at) => each !== other.objects[at] || concerned.has(each.id));
-  }
-  const before = new Map(findChanged(previous, status).map((each) => [each.id, each]));
+  const changed = [
+    ...new Set([
+      ...findReplaced(previous.objects, status.objects),
+      ...[...concerned].flatMap((id) => positions.get(id) ?? []),
+    ]),
+  ].toSorted((a, b) => a - b);
+  const before = new Map(
+    changed.flatMap((at) => previous.objects[at] ?? []).map((each) => [each.id, each]),
+  );
   const name = nameObjects(status);
-  const news = findChanged(status, previous).flatMap((object) => {
-    const { id } = object;
-    const found = {
-      drift: drifts.get(id) ?? [],
-      fights: fights.get(id) ?? [],
-      restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
-    };
-    return newsOf({ object, before: before.get(id), ...found }, name);
-  });
+  const news = changed
+    .flatMap((at) => status.objects[at] ?? [])
+    .flatMap((object) => {
+      const { id } = object;
+      const found = {
+        drift: drifts.get(id) ?? [],
+        fights: fights.get(id) ?? [],
+        restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
+      };
+      return newsOf({ object, before: before.get(id), ...found }, name);
+    });
   await Promise.all(
     news.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
-      const planned = plan.objects[status.objects.findIndex((each) => each.id === id)];
+      const planned = plan.objects[positions.get(id) ?? -1];
       if (planned !== undefined) {
         await recordEvent(setup, { regarding: regardingOf(planned), ...event });
       }

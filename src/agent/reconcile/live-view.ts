@@ -1,6 +1,7 @@
 import { maskCredentials } from "../../core/base/masking.ts";
 import { memoize } from "../../core/base/memoize.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { withoutReady } from "../../core/documents/status-predicates.ts";
 import { describeGraph } from "../../core/graph/document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import type {
@@ -112,7 +113,7 @@ function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): Pass
       applied: written.length - reverted - answered,
       reverted,
       refused: steps.filter(({ kind }) => kind === "refused").length,
-      held: status.objects.filter(({ blockers }) => blockers.length > 0).length,
+      held: withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0).length,
     },
     quietPasses: 0,
   };

@@ -58,7 +58,7 @@ export interface PassOptions {
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
-  readonly planner?: Pick<Planner, "plan">;
+  readonly planner?: Pick<Planner, "planInSteps">;
   readonly summarizer?: Pick<StatusSummarizer, "summarize">;
 }
 

@@ -1,4 +1,5 @@
 import type { DriftStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { withoutReady } from "../../core/documents/status-predicates.ts";
 import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
 import type { StackParent } from "../../core/inventory/stack-parent.ts";
 import { renderStatusText } from "../../core/inventory/status-text.ts";
@@ -174,7 +175,10 @@ export class Recorder {
     if (status === this.#counted) return;
     this.#counted = status;
     const phases = new Map<string, number>();
-    for (const { phase } of status.objects) phases.set(phase, (phases.get(phase) ?? 0) + 1);
+    const others = withoutReady(status.objects);
+    if (others.length < status.objects.length)
+      phases.set("Ready", status.objects.length - others.length);
+    for (const { phase } of others) phases.set(phase, (phases.get(phase) ?? 0) + 1);
     metrics.phases(stack, phases);
     const contested = status.fights.filter((each) => each.contested).slice(0, CONTESTED_MAX);
     metrics.contested(

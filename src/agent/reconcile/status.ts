@@ -111,7 +111,8 @@ export class StatusTracker {
       !plan.active.some(({ isUnsettled }) => isUnsettled);
     this.#current = reuse(this.#current, {
       ...status,
-      ...source.inputs.secrets.maskMessages({ objects, refusals, lints }),
+      ...source.inputs.secrets.maskMessages({ refusals, lints }),
+      objects: source.inputs.secrets.maskEach(objects),
       ...((isKnown || rollout === "incomplete") && { rollout }),
       ...(promotion && { promotion }),
       inSync:

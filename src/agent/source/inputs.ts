@@ -1,10 +1,12 @@
 import type { Digest } from "../../core/base/digest.ts";
 import { ClusterError } from "../../core/base/errors.ts";
+import { memoizeScan } from "../../core/base/memoize.ts";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { isSensitive } from "../../core/inputs/render-digest.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -108,7 +110,7 @@ export class StackInputs {
   }
 
   activate({ manifests }: Desired, options: InputOptions): void {
-    const digests = manifests.flatMap(({ digest }) => digest ?? []);
+    const digests = digestsOf(manifests);
     const keyCheck = digests.some((digest) => isSensitive(digest)) ? this.#keyCheck : undefined;
     this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
   }
@@ -219,3 +221,7 @@ function valueOf(variables: Parsed<Variables | undefined> | undefined): Variable
 function isSame(one: unknown, other: unknown): boolean {
   return one === other || JSON.stringify(one) === JSON.stringify(other);
 }
+
+const digestsOf = memoizeScan((manifests: readonly Manifest[]) =>
+  manifests.flatMap(({ digest }) => digest ?? []),
+);

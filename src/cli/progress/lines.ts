@@ -6,7 +6,12 @@ import type {
   Phase,
   StackStatus,
 } from "../../core/documents/status-document.ts";
-import { findChangedObjects, isOff, isSettled } from "../../core/documents/status-predicates.ts";
+import {
+  findChangedObjects,
+  isOff,
+  isSettled,
+  withoutReady,
+} from "../../core/documents/status-predicates.ts";
 import {
   describeVersion,
   groupByTier,
@@ -121,11 +126,12 @@ function tellTiers(step: ProgressStep): readonly string[] {
     const earlier = members.flatMap(({ id }) => before.get(id) ?? []);
     const wasSettled = earlier.length === members.length && earlier.every(isSettled);
     const isReleased =
-      earlier.some(isHeld) && !next.objects.some((each) => each.tier === tier && isHeld(each));
+      earlier.some(isHeld) &&
+      !withoutReady(next.objects).some((each) => each.tier === tier && isHeld(each));
     const isReady =
       previous !== undefined &&
       !wasSettled &&
-      next.objects.every((each) => each.tier !== tier || isSettled(each));
+      withoutReady(next.objects).every((each) => each.tier !== tier || isSettled(each));
     return [
       ...(isReleased ? [`tier ${tier} is no longer held`] : []),
       ...members.flatMap((object) => tellObject(object, before.get(object.id), step)),

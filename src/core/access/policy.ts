@@ -1,4 +1,4 @@
-import { memoize } from "../base/memoize.ts";
+import { memoize, memoizeScan } from "../base/memoize.ts";
 import type { Problem } from "../base/problem.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { AgentConfig, StackConfig } from "../config/agent-config.ts";
@@ -53,17 +53,18 @@ export class AccessPolicy {
     return this.#denyPlace(id);
   }
 
-  checkManifests(manifests: readonly Manifest[]): readonly Problem[] {
-    return manifests.flatMap(({ id, place }) => {
-      const reason = this.denyWrite(id);
-      if (reason === undefined) return [];
-      return {
-        where: placeText(place),
-        what: `${objectKey(id)} is not allowed: ${reason}`,
-        expected: "only objects that this stack may write",
-      };
-    });
-  }
+  readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
+    (manifests) =>
+      manifests.flatMap(({ id, place }) => {
+        const reason = this.denyWrite(id);
+        if (reason === undefined) return [];
+        return {
+          where: placeText(place),
+          what: `${objectKey(id)} is not allowed: ${reason}`,
+          expected: "only objects that this stack may write",
+        };
+      }),
+  );
 
   #denyPlace(id: ObjectId): string | undefined {
     if (id.namespace === "") return undefined;

@@ -18,3 +18,46 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
 export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
   return a === b || (a.length === b.length && a.every((each, index) => each === b[index]));
 }
+
+const SLICE_LENGTH = 256;
+
+/**
+ * For long lists of immutable items, of which few are replaced at a time. Returns the concatenated results of a pure `scan` over
+ * slices of the list, and repeats it only for slices that differ from the last list with the same first item.
+ */
+export function memoizeScan<Item extends object, Result>(
+  scan: (slice: readonly Item[]) => readonly Result[],
+): (items: readonly Item[]) => readonly Result[] {
+  const scanned = new WeakMap<
+    Item,
+    { readonly items: readonly Item[]; readonly slices: readonly (readonly Result[])[] }
+  >();
+  return memoize((items: readonly Item[]) => {
+    const [first] = items;
+    if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
+    const known = scanned.get(first);
+    // An item that used to be first would keep its old list alive.
+    if (known === undefined) for (const item of items) scanned.delete(item);
+    const stale = new Set(
+      findReplaced(known?.items ?? [], items).map((index) => Math.floor(index / SLICE_LENGTH)),
+    );
+    const slices = Array.from(
+      { length: Math.ceil(items.length / SLICE_LENGTH) },
+      (_, at) =>
+        (stale.has(at) ? undefined : known?.slices[at]) ??
+        scan(items.slice(at * SLICE_LENGTH, (at + 1) * SLICE_LENGTH)),
+    );
+    scanned.set(first, { items, slices });
+    return slices.flat();
+  });
+}
+
+/** The positions at which two lists hold different items, or only one has an item. */
+export function findReplaced(a: readonly object[], b: readonly object[]): readonly number[] {
+  const positions: number[] = [];
+  if (a === b) return positions;
+  const shared = Math.min(a.length, b.length);
+  for (let index = 0; index < shared; index += 1) if (a[index] !== b[index]) positions.push(index);
+  for (let index = shared; index < Math.max(a.length, b.length); index += 1) positions.push(index);
+  return positions;
+}

@@ -1,3 +1,4 @@
+import { findReplaced, memoizeScan } from "../base/memoize.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
 /** The mode of all its objects is `off`: nothing of the stack was looked at. */
@@ -44,8 +45,13 @@ export function findChangedObjects(
   { objects }: StackStatus,
 ): Record<"changed" | "replaced", StackStatus["objects"]> {
   const before = previous?.objects ?? [];
+  const positions = findReplaced(before, objects);
   return {
-    changed: objects.filter((each, index) => each !== before[index]),
-    replaced: before.filter((each, index) => each !== objects[index]),
+    changed: positions.flatMap((index) => objects[index] ?? []),
+    replaced: positions.flatMap((index) => before[index] ?? []),
   };
 }
+
+/** Leaves out the objects that are ready and wait for nothing, which are nearly all of a large stack. */
+export const withoutReady: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
+  memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));

@@ -1,4 +1,6 @@
+import { dequal } from "dequal";
 import { base64Of, decodeBytes } from "../base/encoding.ts";
+import { memoize } from "../base/memoize.ts";
 import { isJsonList, isJsonObject, type Json } from "../object/json.ts";
 
 /** Any run of this many characters of a secret counts: templates split values, and servers truncate what they quote. */
@@ -63,6 +65,21 @@ export class SecretValues {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
     return this.#maskField(data, "") as Data;
   }
+
+  /** Like `maskMessages`, but an unchanged item or list gives the same result as before, without being read again. */
+  maskEach<Item extends object>(items: readonly Item[]): readonly Item[] {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- masking keeps the type of each item
+    return this.#fragments.size === 0 ? items : (this.#maskList(items) as readonly Item[]);
+  }
+
+  readonly #maskList = memoize((items: readonly object[]): readonly object[] =>
+    items.map((each) => this.#maskItem(each)),
+  );
+
+  readonly #maskItem = memoize((item: object) => {
+    const masked = this.maskMessages(item);
+    return dequal(masked, item) ? item : masked;
+  });
 
   #maskField(value: unknown, field: string): unknown {
     if (typeof value === "string") return MESSAGE_FIELDS.has(field) ? this.mask(value) : value;

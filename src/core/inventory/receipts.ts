@@ -1,5 +1,7 @@
+import { put } from "../base/collections.ts";
 import type { Digest } from "../base/digest.ts";
 import { encodeBytes } from "../base/encoding.ts";
+import { compareText } from "../base/text.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 
 /** Base64 characters, so 60 bits. */
@@ -26,7 +28,8 @@ export class Receipts {
   readonly #context: string;
   /** Those whose receipts change with the secret. */
   readonly #keyed = new Map<ObjectKey, Verification>();
-  readonly #receipts = new Map<ObjectKey, string>();
+  #receipts = new Map<ObjectKey, string>();
+  #isSorted = true;
   #stored: ReadonlySet<string> = new Set();
   #secret: string | undefined;
   #check: ReceiptCheck | undefined;
@@ -40,7 +43,11 @@ export class Receipts {
 
   /** The text to store. */
   get text(): string {
-    this.#text ??= [...this.#receipts.values()].toSorted().slice(0, RECEIPTS_MAX).join("");
+    // Sorted by object, so that every process stores the same text and a changed receipt keeps its place.
+    if (!this.#isSorted)
+      this.#receipts = new Map([...this.#receipts].toSorted(([a], [b]) => compareText(a, b)));
+    this.#isSorted = true;
+    this.#text ??= [...this.#receipts.values()].slice(0, RECEIPTS_MAX).join("");
     return this.#text;
   }
 
@@ -74,8 +81,8 @@ export class Receipts {
     else this.#keyed.delete(key);
     const receipt = verification && this.#receiptOf(verification, this.#secret);
     if (receipt === this.#receipts.get(key)) return;
-    if (receipt === undefined) this.#receipts.delete(key);
-    else this.#receipts.set(key, receipt);
+    this.#isSorted &&= this.#receipts.has(key);
+    put(this.#receipts, key, receipt);
     this.#text = undefined;
   }
 

@@ -1,6 +1,7 @@
 import { utf8Size } from "../base/encoding.ts";
 import { statusDocumentSchema } from "../documents/published-schemas.ts";
 import type { StackStatus } from "../documents/status-document.ts";
+import { withoutReady } from "../documents/status-predicates.ts";
 
 /**
  * A ConfigMap holds 1 MiB in all; the status leaves room for the rest of it.
@@ -21,7 +22,7 @@ export function renderStatusText(status: StackStatus): string {
     if (isShort(whole)) return whole;
   }
   const { leftOut: _, declined: __, ...listed } = status;
-  const unsettled = status.objects.filter(({ phase }) => phase !== "Ready");
+  const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
   const shorter: readonly StackStatus[] = [
     { ...listed, objects: unsettled, lints: [] },
     { ...listed, objects: [], drift: [], lints: [], orphans: [], refusals: [] },

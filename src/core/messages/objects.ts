@@ -1,3 +1,4 @@
+import { memoizeScan } from "../base/memoize.ts";
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
 import { kindKey } from "../object/object-id.ts";
 
@@ -18,20 +19,18 @@ export function nameObjects(stack: StackStatus): Naming {
   };
 }
 
+const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
+  const ids = objects.flatMap(({ id, blockers }) => [id, ...blockers.map(({ to }) => to)]);
+  return [...new Set(ids.map((id) => kindKey(partsOf(id))))];
+});
+
 function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
   const groups = new Map<string, Set<string>>();
-  let lastPrefix = "/";
   function note(id: string): void {
-    // Objects are sorted, so most have the kind of the one before.
-    if (id.startsWith(lastPrefix)) return;
     const { kind, group } = partsOf(id);
-    lastPrefix = `${kindKey({ kind, group })}/`;
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }
-  for (const { id, blockers } of stack.objects) {
-    note(id);
-    for (const { to } of blockers) note(to);
-  }
+  for (const kind of findKinds(stack.objects)) note(kind);
   for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) note(id);
   for (const id of stack.cycles.flat()) note(id);
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));

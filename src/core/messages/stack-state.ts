@@ -1,6 +1,13 @@
+import { memoizeScan } from "../base/memoize.ts";
 import { countText, shortCommit } from "../base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isOff, isOpen, isSettled, isTipRefused } from "../documents/status-predicates.ts";
+import {
+  isOff,
+  isOpen,
+  isSettled,
+  isTipRefused,
+  withoutReady,
+} from "../documents/status-predicates.ts";
 import { nameObjects } from "./objects.ts";
 
 /** A sentence and whether it is good news. */
@@ -56,7 +63,7 @@ function findRefusedTip(stack: StackStatus): StateInWords | undefined {
 }
 
 function findStall(stack: StackStatus): StateInWords | undefined {
-  const [first, ...more] = stack.objects.filter(({ phase }) => phase === "Stalled");
+  const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
   const name = nameObjects(stack)(first.id);
   const who =
@@ -73,9 +80,16 @@ function findRefusedPart({ refusals, problems, revision }: StackStatus): StateIn
   return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
 }
 
+const findStackModes = memoizeScan((objects: readonly ObjectStatus[]) =>
+  objects
+    .filter(({ modeFrom }) => modeFrom === "stack")
+    .slice(0, 1)
+    .map(({ mode }) => mode),
+);
+
 /** That the whole stack is left as it is stands nowhere else. */
 function withMode(state: StateInWords, { objects }: StackStatus): StateInWords {
-  const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
+  const [mode] = findStackModes(objects);
   if (mode === "observe") {
     return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
   }
@@ -121,7 +135,7 @@ function summarizeProgress(stack: StackStatus): StateInWords {
 
 /** What nobody writes, because a person said so on the object or its mode is `off`. */
 function leftText(objects: readonly ObjectStatus[]): string {
-  const all = objects.filter(({ phase }) => phase === "Skipped");
+  const all = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
   const off = all.filter(({ mode }) => mode === "off").length;
   const skipped = all.length - off;
   return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;

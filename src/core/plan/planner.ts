@@ -1,7 +1,6 @@
 import { memoize } from "../base/memoize.ts";
 import type { Lint } from "../manifest/manifest.ts";
-import type { ObjectKey } from "../object/object-id.ts";
-import { objectKey } from "../object/object-id.ts";
+import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { describeUnlisted } from "../released/lints.ts";
 import {
   describeLeftOut,
@@ -9,15 +8,18 @@ import {
   describeUnseenSources,
 } from "../restart/source-report.ts";
 import { findAskAgain } from "./context/unseen-kind.ts";
-import type { World } from "./context/world.ts";
-import { ask } from "./context/world.ts";
-import type { Deadlocks } from "./gates/deadlocks.ts";
-import { findDeadlocks } from "./gates/deadlocks.ts";
+import { ask, type World } from "./context/world.ts";
+import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
 import type { Look } from "./model/look.ts";
-import type { ObjectPlan, OrphanPlan, Plan } from "./model/plan.ts";
-import { isBlocked } from "./model/plan.ts";
+import {
+  isBlocked,
+  type ObjectPlan,
+  type OrphanPlan,
+  type Plan,
+  type Question,
+} from "./model/plan.ts";
 import { decidePrune } from "./prune/orphans.ts";
 import { findIdleRules } from "./result/idle-rules.ts";
 
@@ -38,13 +40,27 @@ export class Planner {
    * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.
    */
   plan(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Plan {
+    const steps = this.planInSteps(look, changed);
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  }
+
+  /** Like `plan`, but yields after each object, so that the caller can let other work run. */
+  *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     let state = this.#state;
     // An exception must not leave half-updated state behind.
     this.#state = undefined;
     if (state === undefined || changed === "all" || state.isOutdatedBy(look)) {
       state = new PlanState(look);
-    } else state.observe(look, changed);
-    const plan = state.world.run(Infinity, undefined, () => assemblePlan(state, look)).value;
+      yield* state.observe(look, []);
+    } else yield* state.observe(look, changed);
+    const questions = state.findCaseQuestions();
+    if (questions.length === 0) yield* state.decide();
+    const plan = state.world.run(Infinity, undefined, () =>
+      assemblePlan(state, look, questions),
+    ).value;
     this.#state = state;
     return plan;
   }
@@ -55,9 +71,9 @@ export class Planner {
   }
 }
 
-function assemblePlan(state: PlanState, look: Look): Plan {
+function assemblePlan(state: PlanState, look: Look, questions: readonly Question[]): Plan {
   const { world } = state;
-  for (const question of state.findCaseQuestions()) ask(world, question);
+  for (const question of questions) ask(world, question);
   const decided = world.questions.size === 0 ? decideAll(state) : UNDECIDED;
   const times = [
     ...[...decided.active, ...decided.orphans].map((each) => each.lookAgainAtMs),
@@ -81,7 +97,7 @@ const UNDECIDED: Decided = { objects: [], active: [], orphans: [], forgotten: []
 
 function decideAll(state: PlanState): Decided {
   const { world } = state;
-  const { objects, active } = state.decide();
+  const { objects, active } = state.readDecisions();
   const orphans = [...decidePrune(world), ...planHookDeletes(world)];
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));

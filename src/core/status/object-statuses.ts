@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { memoize } from "../base/memoize.ts";
+import { findReplaced, memoize } from "../base/memoize.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
 import { isSettled } from "../documents/status-predicates.ts";
 import { objectKey } from "../object/object-id.ts";
@@ -7,7 +7,8 @@ import type { ObjectPlan } from "../plan/model/plan.ts";
 
 export interface ObjectSummary {
   readonly objects: readonly ObjectStatus[];
-  readonly ids: ReadonlySet<string>;
+  /** By id. */
+  readonly positions: ReadonlyMap<string, number>;
   readonly areSettled: boolean;
 }
 
@@ -15,7 +16,7 @@ export interface ObjectSummary {
 export class ObjectStatuses {
   #plans: readonly ObjectPlan[] = [];
   #objects: readonly ObjectStatus[] = [];
-  #ids: ReadonlySet<string> = new Set();
+  #positions: ReadonlyMap<string, number> = new Map();
   /** Positions whose status also depends on the pass: on its results, or on whether it is a preview. */
   #writing: readonly number[] = [];
   #unsettledCount = 0;
@@ -42,21 +43,22 @@ export class ObjectStatuses {
     if (changed.size > 0 || plans.length !== this.#objects.length) {
       this.#replace(changed, plans.length);
     }
-    return { objects: this.#objects, ids: this.#ids, areSettled: this.#unsettledCount === 0 };
+    return {
+      objects: this.#objects,
+      positions: this.#positions,
+      areSettled: this.#unsettledCount === 0,
+    };
   }
 
   #findOutdated(
     plans: readonly ObjectPlan[],
     previous: readonly ObjectStatus[],
   ): ReadonlySet<number> {
-    const outdated = new Set(this.#writing);
-    if (plans === this.#plans && previous === this.#objects) return outdated;
-    for (let index = 0; index < plans.length; index += 1) {
-      if (plans[index] !== this.#plans[index] || previous[index] !== this.#objects[index]) {
-        outdated.add(index);
-      }
-    }
-    return outdated;
+    return new Set([
+      ...this.#writing,
+      ...findReplaced(plans, this.#plans),
+      ...findReplaced(previous, this.#objects),
+    ]);
   }
 
   #replace(changed: ReadonlyMap<number, ObjectStatus>, length: number): void {
@@ -71,7 +73,7 @@ export class ObjectStatuses {
       objects[index] = status;
     }
     this.#objects = objects;
-    if (!hasSameIds) this.#ids = new Set(objects.map(({ id }) => id));
+    if (!hasSameIds) this.#positions = new Map(objects.map(({ id }, index) => [id, index]));
   }
 }
 

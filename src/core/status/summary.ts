@@ -40,8 +40,7 @@ import {
   sinceBlocker,
   sinceCondition,
 } from "./history.ts";
-import type { ObjectSummary } from "./object-statuses.ts";
-import { ObjectStatuses } from "./object-statuses.ts";
+import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
 import { listWrites } from "./writes.ts";
 
 /** What became of an object's step. */
@@ -80,7 +79,7 @@ export interface PassRecord {
 }
 
 /** What a pass came to. */
-export interface PassSummary {
+export interface PassSummary extends Pick<ObjectSummary, "positions"> {
   /** Equal input gives an equal status: nothing in it changes when nothing happened. */
   readonly status: StackStatus;
   /**
@@ -117,7 +116,7 @@ export function summarizePass(record: PassRecord): PassSummary {
 
 function summarizeStack(
   record: PassRecord,
-  { objects, ids, areSettled }: ObjectSummary,
+  { objects, positions, areSettled }: ObjectSummary,
 ): PassSummary {
   const seen = findSeen(record.previous);
   const drift = record.plan.active.flatMap((each) => driftsOf(each, record, seen));
@@ -165,7 +164,8 @@ function summarizeStack(
     drift: told.map(withoutRevertTime),
     standing,
     found: judged.flatMap((each) => foundOf(each, record)),
-    judged: { has: (id) => ids.has(id) && !unjudged.has(id) },
+    positions,
+    judged: { has: (id) => positions.has(id) && !unjudged.has(id) },
   };
 }
 

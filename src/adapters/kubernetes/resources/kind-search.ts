@@ -24,12 +24,50 @@ interface Among {
 }
 
 /**
+ * Searches for many stacks at once, as on a first start. While one search runs, later ones wait, and then share one search for the
+ * label with any value. That rules out most kinds for all of them.
+ */
+export class KindSearch {
+  #running: Promise<unknown> | undefined;
+  /** By label: the shared search that has not started yet. */
+  readonly #waiting = new Map<string, Promise<ReadonlySet<string>>>();
+
+  /** @param labelSelector `label=value` or `label in (values)`. */
+  async find(labelSelector: string, among: Among): Promise<KindsOf> {
+    if (among.group !== undefined) return findKindsOf(labelSelector, among);
+    if (this.#running === undefined) return this.#run(labelSelector, among);
+    const label = labelSelector.replace(/[= ].*/, "");
+    const shared = this.#waiting.get(label) ?? this.#findEmpty(label, among);
+    this.#waiting.set(label, shared);
+    const empty = await shared;
+    const kinds = among.known.kinds.filter((each) => !empty.has(kindKey(each)));
+    return findKindsOf(labelSelector, { ...among, known: { ...among.known, kinds } });
+  }
+
+  async #findEmpty(label: string, among: Among): Promise<ReadonlySet<string>> {
+    await Promise.allSettled([this.#running]);
+    this.#waiting.delete(label);
+    const { kinds, unknown, unanswered } = await this.#run(label, { ...among, namespaces: [] });
+    const possible = new Set([...kinds, ...unknown, ...unanswered]);
+    return new Set(among.known.kinds.map(kindKey).filter((kind) => !possible.has(kind)));
+  }
+
+  async #run(labelSelector: string, among: Among): Promise<KindsOf> {
+    const search = findKindsOf(labelSelector, among).finally(() => {
+      this.#running = undefined;
+    });
+    this.#running = search;
+    return search;
+  }
+}
+
+/**
  * Which of the kinds hold objects with these labels: one list of one object for each. A kind or group whose own server is down does
  * not hide the others.
  *
  * @throws {ClusterError} where the server says something else, such as that nobody knows us.
  */
-export async function findKindsOf(
+async function findKindsOf(
   labelSelector: string,
   { client, known, group, namespaces = [], concurrency }: Among,
 ): Promise<KindsOf> {

@@ -2,8 +2,7 @@ import { isDenial } from "../../access/denial.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { memoize } from "../../base/memoize.ts";
 import type { Edge } from "../../graph/model/edge.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { textAt } from "../../object/json.ts";
+import { type JsonObject, textAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import {
   kindKey,
@@ -55,7 +54,10 @@ export interface World {
 /** Looks at one undecided object and the rules; not at the time or `look.desired`. */
 export type Selector<Value> = (key: ObjectKey, world: World) => Value | undefined;
 
-export type PlanClassifier = (plan: ObjectPlan, desired: Desired) => boolean | number;
+export type PlanClassifier = (
+  plan: ObjectPlan,
+  desired: Pick<Desired, "graph">,
+) => boolean | number;
 
 /** Selects the members that Git no longer has. */
 export function selectOrphan(key: ObjectKey, { cases, look }: World): JsonObject | undefined {

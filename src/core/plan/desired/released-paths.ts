@@ -1,4 +1,4 @@
-import { memoize } from "../../base/memoize.ts";
+import { memoize, memoizeScan } from "../../base/memoize.ts";
 import type { Lint, Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject } from "../../object/json.ts";
 import { isEmptySet } from "../../ownership/fields/field-set.ts";
@@ -93,7 +93,7 @@ export function findReleaseGrounds({
   readonly desired: Pick<Desired, "manifests">;
   readonly rules: StackRules;
 }): ReleaseGrounds {
-  const inGit = findAutoscalers(desired.manifests, rules);
+  const inGit = autoscalerScanOf(rules)(desired.manifests);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
     unlisted: autoscalers.unlisted,
@@ -105,6 +105,8 @@ export function findReleaseGrounds({
 }
 
 /** Live autoscalers change far more often than Git. */
-const findAutoscalers = memoize((manifests: readonly Manifest[], rules: StackRules) =>
-  manifests.filter(({ id }) => isAutoscaler(id, rules.autoscalers)).map(({ body }) => body),
+const autoscalerScanOf = memoize((rules: StackRules) =>
+  memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ id }) => isAutoscaler(id, rules.autoscalers)).map(({ body }) => body),
+  ),
 );

@@ -279,7 +279,10 @@ function findEarlierWaveEdges({ key, manifest }: ObjectCase, world: World): read
     .filter((edge) => !waves.overridden.has(pairOf(edge)));
 }
 
-function waveIfUnsettled({ ref, phase, step }: ObjectPlan, { graph }: Desired): number | false {
+function waveIfUnsettled(
+  { ref, phase, step }: ObjectPlan,
+  { graph }: Pick<Desired, "graph">,
+): number | false {
   const isSettled = (phase === "Ready" || phase === "Done") && step === undefined;
   return !isSettled && (graph.waves?.byObject.get(objectKey(ref.id)) ?? false);
 }

@@ -1,21 +1,18 @@
 import { dequal } from "dequal";
 import { invariant } from "../../base/invariant.ts";
-import { haveSameItems } from "../../base/memoize.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
+import { haveSameItems, memoizeScan } from "../../base/memoize.ts";
+import type { Manifest } from "../../manifest/manifest.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { ReleaseGrounds } from "../../released/releases.ts";
 import type { World } from "../context/world.ts";
 import { describeRollout, findGatedEdges } from "../desired/hook-rollout.ts";
 import { hasChange } from "../desired/hook-runs.ts";
-import type { ObjectCase } from "../desired/object-case.ts";
-import { describeCase } from "../desired/object-case.ts";
+import { describeCase, type ObjectCase } from "../desired/object-case.ts";
 import { findReleaseGrounds } from "../desired/released-paths.ts";
 import type { Desired, Look } from "../model/look.ts";
-import type { Entries, Entry } from "./entries.ts";
-import { findDifferentKeys } from "./entries.ts";
-import type { Input } from "./reads.ts";
-import { Readers } from "./reads.ts";
-import type { TrackedWorld } from "./tracked-world.ts";
-import { ALL_EDGES, BEFORE_ALL } from "./tracked-world.ts";
+import { type Entries, type Entry, findDifferentKeys } from "./entries.ts";
+import { type Input, Readers } from "./reads.ts";
+import { ALL_EDGES, BEFORE_ALL, type TrackedWorld } from "./tracked-world.ts";
 
 /** The first stage of a plan: the state of each object in Git, then the hooks and the edges that they add. */
 export class CaseTable {
@@ -52,13 +49,19 @@ export class CaseTable {
   }
 
   /** @returns The inputs that changed. */
-  update(look: Look): readonly Input[] {
+  *update(look: Look): Generator<void, readonly Input[]> {
     this.#updateGrounds(look);
     if (look.desired !== this.#desired) {
-      this.#hooks = this.#entries.listed.filter(({ manifest }) => manifest.hook !== undefined);
+      this.#hooks = findHooks(look.desired.manifests).flatMap(
+        ({ id }) => this.#entries.get(objectKey(id)) ?? [],
+      );
     }
     this.#desired = look.desired;
-    const changed = [...this.#dirty].filter((entry) => this.#describe(entry)).map(({ key }) => key);
+    const changed: Input[] = [];
+    for (const entry of this.#dirty) {
+      if (this.#describe(entry)) changed.push(entry.key);
+      yield;
+    }
     this.#dirty.clear();
     return [...changed, ...this.#updateHooks(look)];
   }
@@ -75,7 +78,7 @@ export class CaseTable {
       describeCase(entry.manifest, this.#world.look, grounds),
     );
     this.#readers.set(entry, inputs);
-    entry.described = value;
+    this.#entries.describe(entry, value);
     // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
     const staysHook = entry.manifest.hook !== undefined && entry.base?.manifest.hook !== undefined;
     return !staysHook && this.#setBase(entry, value);
@@ -127,6 +130,10 @@ export class CaseTable {
     return [...changed, ...dependents, ALL_EDGES];
   }
 }
+
+const findHooks = memoizeScan((manifests: readonly Manifest[]) =>
+  manifests.filter(({ hook }) => hook !== undefined),
+);
 
 /** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
 export function isSameCase(a: ObjectCase | undefined, b: ObjectCase): boolean {

@@ -63,22 +63,25 @@ export class DecisionTable {
     return expired;
   }
 
-  /** Also repeats the requests of all objects to the running computation. */
-  update(): Pick<Plan, "objects" | "active"> {
+  *update(): Generator<void, void> {
     const shared = this.#world.refreshShared((input) => this.#readers.of(input).size > 0);
     for (const input of shared) this.invalidateReaders(input);
     const { ordered } = this.#entries;
-    const changed = this.#decideDirty(ordered);
+    const changed = yield* this.#decideDirty(ordered);
     if (ordered !== this.#ordered) this.#objects = plansOf(ordered);
     else if (changed.length > 0) this.#objects = withPlans(this.#objects, changed);
     this.#ordered = ordered;
+  }
+
+  /** Also repeats the requests of all objects to the running computation. */
+  read(): Pick<Plan, "objects" | "active"> {
     for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
       this.#world.request(requests);
     }
     return { objects: this.#objects, active: plansOf([...this.#active].toSorted(byRank)) };
   }
 
-  #decideDirty(ordered: readonly Entry[]): readonly Entry[] {
+  *#decideDirty(ordered: readonly Entry[]): Generator<void, readonly Entry[]> {
     if (this.#queue.length !== ordered.length) this.#queue = new Uint8Array(ordered.length);
     const queue = this.#queue;
     for (const { rank } of this.#dirty) queue[rank] = 1;
@@ -88,6 +91,7 @@ export class DecisionTable {
       queue[rank] = 0;
       const entry = ordered[rank];
       if (entry !== undefined && this.#decide(entry)) changed.push(entry);
+      yield;
     }
     return changed;
   }

@@ -1,13 +1,12 @@
 import { dequal } from "dequal";
-import { haveSameItems } from "../../base/memoize.ts";
+import { Index, toggle } from "../../base/collections.ts";
+import { findReplaced } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
 import type { Graph } from "../../graph/model/edge.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
-import { objectKey } from "../../object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
-import type { Desired, Look } from "../model/look.ts";
-import { manifestAtKey } from "../model/look.ts";
+import { type Desired, type Look, manifestAtKey } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { subjectOf } from "./reads.ts";
 
@@ -35,6 +34,10 @@ export function byRank(a: Entry, b: Entry): number {
 /** The objects of the active revision. */
 export class Entries {
   readonly #byKey = new Map<string, Entry>();
+  /** By the revision that the live object was applied from. */
+  readonly #byApplied = new Index<Entry>();
+  /** Objects that do not carry their desired state. */
+  readonly #pending = new Set<Entry>();
   #listed: readonly Entry[] = [];
   #ordered: readonly Entry[] = [];
 
@@ -50,6 +53,19 @@ export class Entries {
 
   get(key: string): Entry | undefined {
     return this.#byKey.get(key);
+  }
+
+  /** @param described `undefined` for an object that leaves. */
+  describe(entry: Entry, described: ObjectCase | undefined): void {
+    const [before, applied] = [appliedRevisionOf(entry.described), appliedRevisionOf(described)];
+    if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);
+    if (applied !== undefined) this.#byApplied.add(applied, entry);
+    toggle(
+      this.#pending,
+      entry,
+      described !== undefined && (applied === undefined || described.isPending),
+    );
+    entry.described = described;
   }
 
   /** Answers a key of `Look.earlier` from a revision that was active before, which saves a checkout of it. */
@@ -69,18 +85,22 @@ export class Entries {
     const { manifests, graph } = look.desired;
     const changed = before === undefined ? [] : this.#leave(before, look);
     let hasNewTier = false;
-    const listed = manifests.map((manifest, index) => {
-      const same = this.#listed[index];
-      if (same?.manifest === manifest && graph === before?.graph) return same;
+    const listed = this.#listed.slice(0, manifests.length);
+    for (const index of graph === before?.graph
+      ? findReplaced(before.manifests, manifests)
+      : manifests.keys()) {
+      const [same, manifest] = [listed[index], manifests[index]];
+      if (manifest === undefined) break;
       const entry = same?.manifest === manifest ? same : this.#open(manifest);
       const tier = graph.tiers.get(entry.key) ?? 0;
       if (tier !== entry.tier || !dequal(entry.manifest, manifest)) changed.push(entry.key);
       hasNewTier ||= tier !== entry.tier;
       entry.tier = tier;
       entry.manifest = manifest;
-      return entry;
-    });
-    const removed = hasNewTier || !haveSameItems(listed, this.#listed) ? this.#reorder(listed) : [];
+      listed[index] = entry;
+    }
+    const removed =
+      hasNewTier || findReplaced(listed, this.#listed).length > 0 ? this.#reorder(listed) : [];
     return { changed: [...changed, ...removed.map(({ key }) => key)], removed };
   }
 
@@ -106,7 +126,10 @@ export class Entries {
     this.#ordered = listed.toSorted((a, b) => a.tier - b.tier || compareText(a.key, b.key));
     for (const [rank, entry] of this.#ordered.entries()) entry.rank = rank;
     const removed = this.#listed.filter(({ rank }) => rank < 0);
-    for (const { key } of removed) this.#byKey.delete(key);
+    for (const entry of removed) {
+      this.#byKey.delete(entry.key);
+      this.describe(entry, undefined);
+    }
     this.#listed = listed;
     return removed;
   }
@@ -117,22 +140,25 @@ export class Entries {
     const changed = [...findGraphChanges(before.graph, look.desired.graph)].flatMap(
       (key) => this.get(String(key))?.key ?? [],
     );
-    for (const entry of this.#listed) {
-      const { key, manifest, described } = entry;
-      const applied =
-        described?.lastApplied.kind === "known" ? described.lastApplied.intent.revision : undefined;
-      if (applied === revision && manifest.digest === undefined) {
-        entry.applied = { revision, manifest };
-      }
-      const isReturn = applied === look.desired.revision && applied !== revision;
-      if (applied === undefined || isReturn || described?.isPending === true) changed.push(key);
+    for (const entry of this.#byApplied.get(revision)) {
+      if (entry.manifest.digest === undefined)
+        entry.applied = { revision, manifest: entry.manifest };
     }
-    return changed;
+    const next = look.desired.revision;
+    const returning = next === revision ? [] : this.#byApplied.get(next);
+    return [...changed, ...[...this.#pending, ...returning].map(({ key }) => key)];
   }
+}
+
+function appliedRevisionOf(described: ObjectCase | undefined): string | undefined {
+  return described?.lastApplied.kind === "known"
+    ? described.lastApplied.intent.revision
+    : undefined;
 }
 
 /** Compares every map and set of the graph by object key, so that new ones are covered too. */
 function findGraphChanges(before: Graph, after: Graph): Set<unknown> {
+  if (before === after) return new Set();
   const old = new Map<string, unknown>(Object.entries(before));
   const current = new Map<string, unknown>(Object.entries(after));
   const fields = Object.keys({ ...before, ...after }).filter((field) => field !== "tiers");

@@ -46,9 +46,13 @@ export class Selection<Value> {
 export class PlanGroups {
   readonly #groups = new Map<number | true, Set<Entry>>();
   readonly #classify: PlanClassifier;
-  readonly #desired: Desired;
+  readonly #desired: Pick<Desired, "graph">;
 
-  constructor(classify: PlanClassifier, desired: Desired, entries: readonly Entry[]) {
+  constructor(
+    classify: PlanClassifier,
+    desired: Pick<Desired, "graph">,
+    entries: readonly Entry[],
+  ) {
     this.#classify = classify;
     this.#desired = desired;
     for (const entry of entries) this.move(entry, undefined);

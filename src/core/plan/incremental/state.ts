@@ -5,10 +5,8 @@ import type { Desired, Look } from "../model/look.ts";
 import type { ObjectPlan, Plan, Question } from "../model/plan.ts";
 import { CaseTable } from "./cases.ts";
 import { DecisionTable } from "./decisions.ts";
-import type { Entry } from "./entries.ts";
-import { Entries } from "./entries.ts";
-import type { Input } from "./reads.ts";
-import { ReadLog, UNTRACKED } from "./reads.ts";
+import { Entries, type Entry } from "./entries.ts";
+import { type Input, ReadLog, UNTRACKED } from "./reads.ts";
 import { TrackedLook } from "./tracked-look.ts";
 import { TrackedWorld } from "./tracked-world.ts";
 
@@ -27,7 +25,6 @@ export class PlanState {
     this.world = new TrackedWorld(this.#look, this.#entries, log);
     this.#cases = new CaseTable(this.world, this.#entries);
     this.#decisions = new DecisionTable(this.world, this.#entries, this.#cases);
-    this.observe(look, []);
   }
 
   get hookState(): string | undefined {
@@ -43,7 +40,7 @@ export class PlanState {
   }
 
   /** Takes in a snapshot: describes the affected objects again, and marks their decisions as out of date. */
-  observe(given: Look, changed: Iterable<ObjectKey>): void {
+  *observe(given: Look, changed: Iterable<ObjectKey>): Generator<void, void> {
     const known = this.#desired;
     const isSame = known?.revision === given.desired.revision && dequal(known, given.desired);
     const look = { ...given, desired: isSame ? known : given.desired };
@@ -55,7 +52,7 @@ export class PlanState {
     }
     for (const input of [UNTRACKED, ...fields]) this.#invalidateReaders(input);
     for (const key of changed) this.#noteChange(key);
-    for (const input of this.#cases.update(look)) {
+    for (const input of yield* this.#cases.update(look)) {
       const entry = typeof input === "string" ? this.#entries.get(input) : undefined;
       if (entry !== undefined) this.#decisions.invalidate(entry);
       this.#decisions.invalidateReaders(input);
@@ -68,14 +65,18 @@ export class PlanState {
     return this.#entries.listed.flatMap(({ base }) => base?.questions ?? []);
   }
 
-  decide(): Pick<Plan, "objects" | "active"> {
+  decide(): Generator<void, void> {
     return this.#decisions.update();
+  }
+
+  readDecisions(): Pick<Plan, "objects" | "active"> {
+    return this.#decisions.read();
   }
 
   #activate(look: Look): void {
     const { changed, removed } = this.#entries.activate(look, this.#desired);
+    this.world.noteNewRevision(removed.length === 0 && look.desired.graph === this.#desired?.graph);
     this.#desired = look.desired;
-    this.world.noteNewRevision();
     for (const entry of removed) {
       this.#cases.remove(entry);
       this.#decisions.remove(entry);

@@ -2,16 +2,13 @@ import { dequal } from "dequal";
 import { groupBy } from "../../base/group-by.ts";
 import { haveSameItems } from "../../base/memoize.ts";
 import type { Edge } from "../../graph/model/edge.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
-import { objectKey } from "../../object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { PlanClassifier, Selector, World } from "../context/world.ts";
 import type { Look } from "../model/look.ts";
 import type { ObjectPlan } from "../model/plan.ts";
-import type { Entries, Entry } from "./entries.ts";
-import { byRank, findDifferentKeys } from "./entries.ts";
+import { byRank, type Entries, type Entry, findDifferentKeys } from "./entries.ts";
 import { PlanGroups, Selection } from "./indexes.ts";
-import type { Input, ReadLog } from "./reads.ts";
-import { TrackedMap, UNTRACKED } from "./reads.ts";
+import { type Input, type ReadLog, TrackedMap, UNTRACKED } from "./reads.ts";
 import type { TrackedLook } from "./tracked-look.ts";
 
 /** What a computation asked for, and the external targets that it looked at. */
@@ -109,7 +106,7 @@ export class TrackedWorld implements World {
     this.#log.note(UNTRACKED);
     const groups =
       this.#groups.get(classify) ??
-      new PlanGroups(classify, this.look.desired, this.#entries.ordered);
+      new PlanGroups(classify, { graph: this.look.desired.graph }, this.#entries.ordered);
     this.#groups.set(classify, groups);
     const visible = groups.find(below).filter(({ rank }) => rank < this.#position);
     return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
@@ -184,8 +181,8 @@ export class TrackedWorld implements World {
     for (const groups of this.#groups.values()) groups.move(entry, before);
   }
 
-  noteNewRevision(): void {
-    this.#groups.clear();
+  noteNewRevision(hasSameGraph: boolean): void {
+    if (!hasSameGraph) this.#groups.clear();
     this.#reused.clear();
   }
 

@@ -22,3 +22,13 @@ test("messages are masked even where a server truncated the value, and ids stay"
   ]);
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });
+
+test("masking a list keeps the identity of what is unchanged", () => {
+  const values = new SecretValues(["hunter2-hunter2"]);
+  const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
+  const masked = values.maskEach(items);
+  expect(masked).toEqual([{ message: "ready" }, { message: "bad (secret)" }]);
+  expect(masked[0]).toBe(items[0]);
+  expect(values.maskEach(items)).toBe(masked);
+  expect(values.maskEach([...items])[1]).toBe(masked[1]);
+});

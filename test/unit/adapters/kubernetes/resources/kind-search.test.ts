@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findKindsOf } from "../../../../../src/adapters/kubernetes/resources/kind-search.ts";
+import { KindSearch } from "../../../../../src/adapters/kubernetes/resources/kind-search.ts";
 import type { KindsOf } from "../../../../../src/ports/cluster-port.ts";
 import {
   type JsonAnswer,
@@ -10,13 +10,8 @@ import {
 const SOME: JsonAnswer = { body: { items: [{}] } };
 const NONE: JsonAnswer = { body: { items: [] } };
 
-/** What comes out of a server with one kind for each of the answers: `K0`, `K1`. */
-async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
-  const api = await startScriptedApi((request, response) => {
-    const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
-    sendJson(response, answers[index] ?? { status: 404, body: {} });
-  });
-  const kinds = answers.map((_, index) => ({
+function makeKinds(length: number) {
+  return Array.from({ length }, (_, index) => ({
     group: "",
     version: "v1",
     kind: `K${String(index)}`,
@@ -25,7 +20,16 @@ async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
     hasStatusSubresource: false,
     mayHoldMembers: true,
   }));
-  return findKindsOf("a=b", {
+}
+
+/** What comes out of a server with one kind for each of the answers: `K0`, `K1`. */
+async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
+  const api = await startScriptedApi((request, response) => {
+    const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
+    sendJson(response, answers[index] ?? { status: 404, body: {} });
+  });
+  const kinds = makeKinds(answers.length);
+  return new KindSearch().find("a=b", {
     client: api.client,
     known: { kinds, silent: ["sea.example"] },
     concurrency: 4,
@@ -59,4 +63,27 @@ test.each([400, 401])("a server that says %i says nothing", async (status) => {
   await expect(kindsOf([SOME, { status, body: { message: "not now" }, headers }])).rejects.toThrow(
     /list of K1/,
   );
+});
+
+test("many stacks that search at once list an empty kind twice, and each gets its own result", async () => {
+  const paths: string[] = [];
+  const api = await startScriptedApi((request, response) => {
+    const url = decodeURIComponent(request.url ?? "");
+    paths.push(url);
+    if (url.includes("k2?")) sendJson(response, { status: 403, body: {} });
+    else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? SOME : NONE);
+  });
+  const among = { client: api.client, known: { kinds: makeKinds(3), silent: [] }, concurrency: 4 };
+  const search = new KindSearch();
+  const found = await Promise.all(
+    Array.from({ length: 10 }, async (_, stack) => search.find(`a=${stack}`, among)),
+  );
+  expect(found).toEqual(
+    Array.from({ length: 10 }, (_, stack) => ({
+      kinds: stack === 7 ? ["K1"] : [],
+      unknown: ["K2"],
+      unanswered: [],
+    })),
+  );
+  expect(paths.filter((path) => path.includes("k0?"))).toHaveLength(2);
 });

@@ -1,0 +1,33 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { memoizeScan } from "../../../../src/core/base/memoize.ts";
+
+function makeItems(length: number) {
+  return Array.from({ length }, (_, value) => ({ value }));
+}
+
+test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
+  const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
+  fc.assert(
+    fc.property(fc.array(edit), (edits) => {
+      const scan = memoizeScan((slice) => slice.map(({ value }) => value));
+      let items = makeItems(768);
+      for (const [start, removed, added] of edits) {
+        items = items.toSpliced(start, removed, ...makeItems(added));
+        expect(scan(items).join()).toBe(items.map(({ value }) => value).join());
+      }
+    }),
+  );
+});
+
+test("replacing one item scans only its slice again", () => {
+  let scanned = 0;
+  const scan = memoizeScan((slice) => {
+    scanned += slice.length;
+    return [];
+  });
+  const items = makeItems(10_000);
+  scan(items);
+  scan(items.with(5_000, { value: -1 }));
+  expect(scanned).toBe(10_256);
+});
