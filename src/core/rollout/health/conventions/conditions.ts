@@ -5,6 +5,8 @@ import { type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
 /** `Ready` may be about the previous spec, so these must be true beside it. */
 const REQUIRED =
   /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
+/** The same for one component. */
+const REQUIRED_PART = /(?:Healthy|Updated|UpToDate)$/;
 /** False for an idle or finished object too. */
 const OPTIONAL = /(?:Active|Enabled|Running)$/;
 /** Most other error reasons also occur while an object waits for another one. */
@@ -60,9 +62,18 @@ function meaningUnlessTrue(condition: Json, kind: string, isReady: boolean): Mea
   const isFalse = textAt(condition, "status") === "False";
   const isNeeded =
     REQUIRED.test(type) ||
-    (isFalse && type.endsWith("Healthy")) ||
+    (isFalse && REQUIRED_PART.test(type)) ||
+    (!isReady && isFalse && type === "Initialized") ||
     (!isReady && !OPTIONAL.test(type) && meaningOf(type, kind) === "ready");
   if (!isNeeded && type !== "Progressing") return "unknown";
-  if (isFalse && FINAL_REASON.test(textAt(condition, "reason") ?? "")) return "failed";
-  return isNeeded ? "waiting" : "unknown";
+  const reason = textAt(condition, "reason") ?? "";
+  if (isFalse && isFinal(type, reason)) return "failed";
+  return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
+}
+
+/** `Succeeded` is the result of a run, which is not tried again. */
+function isFinal(type: string, reason: string): boolean {
+  return (
+    FINAL_REASON.test(reason) || (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason))
+  );
 }

@@ -7,7 +7,14 @@ import type { RolloutReading } from "../../reading.ts";
 import { hasStatus, NO_STATUS } from "../../status.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { isSummedUp, readConditions } from "./conditions.ts";
-import { findStateFields, readCounts, readFlags, readStates } from "./fields.ts";
+import {
+  findStateFields,
+  readCounts,
+  readFlags,
+  readGenerations,
+  readNestedCounts,
+  readStates,
+} from "./fields.ts";
 import type { Sign } from "./vocabulary.ts";
 
 const QUOTED_FIELDS_MAX = 6;
@@ -36,6 +43,8 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
     ),
     ...readFlags(status),
     ...readCounts(reading),
+    ...readNestedCounts(status),
+    ...readGenerations(reading),
   ];
 }
 

@@ -1,5 +1,6 @@
 import { pathText, quoted } from "../../../base/text.ts";
 import {
+  isJsonList,
   type Json,
   type JsonObject,
   numberAt,
@@ -8,14 +9,20 @@ import {
   valueAt,
 } from "../../../object/json.ts";
 import type { RolloutReading } from "../../reading.ts";
-import { isBadWord, meaningOf, type Sign } from "./vocabulary.ts";
+import { isBadWord, isBusyFlag, meaningOf, type Sign } from "./vocabulary.ts";
 
-const MAIN_KEYS = ["phase", "state", "status", "health", "healthStatus"];
+const MAIN_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
 /** Such as `updateStatus` or `currentState`. */
 const OTHER_KEY = /(?:Phase|State|Status|Health)$/;
 /** What was, or what is wanted. */
 const NOT_CURRENT = /^(?:last|prev|desired|target)/;
 const FLAGS = ["ready", "isReady", "readyToUse", "available", "healthy", "synced", "applied"];
+const GENERATIONS = [
+  "lastGeneration",
+  "lastObservedGeneration",
+  "reconciledGeneration",
+  "lastReconciledGeneration",
+];
 const ERRORS = ["error", "errorMessage", "failureReason", "failureMessage"];
 const READY_COUNTS = ["readyReplicas", "availableReplicas", "numberReady", "readyInstances"];
 const UPDATED_COUNTS = [
@@ -75,7 +82,10 @@ export function readFlags(status: JsonObject): readonly Sign[] {
     const text = textAt(status, key) ?? textAt(status, key, "message") ?? "";
     return text === "" ? [] : [{ meaning: "waiting", message: `status.${key} is ${quoted(text)}` }];
   });
-  return [...flags, ...errors];
+  const busy = Object.keys(status)
+    .filter((key) => status[key] === true && !NOT_CURRENT.test(key) && isBusyFlag(key))
+    .map((key): Sign => ({ meaning: "waiting", message: `${pathText(["status", key])} is true` }));
+  return [...flags, ...errors, ...busy];
 }
 
 export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {
@@ -95,6 +105,42 @@ export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {
     const message = `status.${key} is ${count} of ${wanted}`;
     if (count < wanted) return [{ meaning: "waiting", message }];
     return READY_COUNTS.includes(key) ? [{ meaning: "ready", message }] : [];
+  });
+}
+
+/** The counts of components one level down, as in `status.instances[]`. */
+export function readNestedCounts(status: JsonObject): readonly Sign[] {
+  return Object.entries(status)
+    .filter(([key]) => !NOT_CURRENT.test(key))
+    .flatMap(([key, value]) =>
+      isJsonList(value)
+        ? value.flatMap((item, index) => readComponent(item, [key, index]))
+        : readComponent(value, [key]),
+    );
+}
+
+function readComponent(part: Json, steps: readonly (string | number)[]): readonly Sign[] {
+  const wanted = numberAt(part, "replicas") ?? 0;
+  const keys = [...READY_COUNTS, ...UPDATED_COUNTS].filter(
+    (key) => valueAt(part, key) !== undefined,
+  );
+  if (wanted === 0 || keys.length === 0) return [];
+  const hasReady = keys.some((key) => READY_COUNTS.includes(key));
+  return (hasReady ? keys : ["readyReplicas"]).map((key) => {
+    const count = numberAt(part, key) ?? 0;
+    const message = `${pathText(["status", ...steps, key])} is ${count} of ${wanted}`;
+    return { meaning: count < wanted ? "waiting" : "ready", message };
+  });
+}
+
+/** Other names for `observedGeneration`. Without a status subresource, writing them would outdate them. */
+export function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
+  const generation = numberAt(object, "metadata", "generation") ?? 0;
+  return (facts.hasStatusSubresource ? GENERATIONS : []).flatMap((key): Sign[] => {
+    const seen = numberAt(object, "status", key) ?? generation;
+    return seen < generation
+      ? [{ meaning: "waiting", message: `status.${key} is ${seen}, not ${generation}` }]
+      : [];
   });
 }
 

@@ -33,6 +33,9 @@ const TASK_KIND =
   /(?<!Cron|Scheduled)(?:Backup|Build|Experiment|Job|Migration|Restore|Run|Snapshot|Task|Test|Workflow)$/;
 const UNFINISHED = wordSet("accepted active admitted running");
 
+/** Kinds that stand for a record in another system. They have nothing to start, so `Created` is their final state. */
+const RECORD_KIND = /(?:Binding|Bucket|Grant|Policy|Role|Rule|Template|Topic|User)$/;
+
 /** Reads a phase or a condition type by its words. The worst one decides: `NotReady`, `ReconcileFailed`. */
 export function meaningOf(text: string, kind: string): Meaning {
   const words = wordsOf(text);
@@ -40,6 +43,7 @@ export function meaningOf(text: string, kind: string): Meaning {
   if (words.some((word) => FAILED.has(word))) return "failed";
   if (words.some((word) => WAITING.has(word))) return "waiting";
   if (TASK_KIND.test(kind) && words.some((word) => UNFINISHED.has(word))) return "waiting";
+  if (RECORD_KIND.test(kind) && words.join("") === "created") return "ready";
   // In `ReadyToStart` and `RunningHooks` the good word is not the subject.
   if (READY.has(words.at(-1) ?? "") || READY.has(words.join(""))) return "ready";
   const [first = ""] = words;
@@ -52,6 +56,16 @@ export function isBadWord(text: string): boolean {
   const word = text.toLowerCase();
   return FAILED.has(word) || BUSY.has(word) || ["degraded", "unhealthy"].includes(word);
 }
+
+/** Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work. */
+export function isBusyFlag(name: string): boolean {
+  const words = wordsOf(name).filter((word) => word !== "is");
+  const last = words.at(-1) ?? "";
+  if (READY.has(last)) return false;
+  return BUSY.has(words[0] ?? "") || words[0] === "rolling" || UNSETTLED.has(last);
+}
+
+const UNSETTLED = wordSet("degraded failed paused pending progress suspended");
 
 const TEXT_MAX = 200;
 

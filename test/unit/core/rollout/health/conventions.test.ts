@@ -16,14 +16,16 @@ test.each(readStates("conventions").map((state) => [state.title, state] as const
 );
 
 test("outside the catalogue, under 5% of unhealthy states open a gate and under 15% of healthy ones hold it", () => {
-  const states = ["other-operators", "more-operators"].flatMap(readStates);
+  const states = ["other-operators", "more-operators", "third-sample", "fourth-sample"].flatMap(
+    readStates,
+  );
   expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
   const healthy = states.filter(({ label }) => label === "ready");
   const unhealthy = states.filter(({ label }) => label !== "ready");
   const opened = unhealthy.filter((state) => judgeState(state) === "ready");
   const held = healthy.filter((state) => judgeState(state) !== "ready");
   // The figures in docs/concepts/health.md.
-  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([2, 82, 4, 33]);
+  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([2, 153, 7, 62]);
   expect(opened.length / unhealthy.length).toBeLessThan(0.05);
   expect(held.length / healthy.length).toBeLessThan(0.15);
   expect(
