@@ -83,11 +83,17 @@ function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
 
 /** Texts, numbers and truths compare with their own kind only; only numbers have an order. */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
+  if (operator === "contains") return contains(left, right);
   if (!isPlain(left) || typeof left !== typeof right) return "unknown";
   if (operator === "==") return truthOf(left === right);
   if (operator === "!=") return truthOf(left !== right);
   if (typeof left !== "number" || typeof right !== "number") return "unknown";
   return truthOf(isInOrder(operator, left, right));
+}
+
+function contains(whole: Json | undefined, part: Json | undefined): Truth {
+  if (typeof part !== "string") return "unknown";
+  return typeof whole === "string" || isJsonList(whole) ? truthOf(whole.includes(part)) : "unknown";
 }
 
 function isPlain(value: Json | undefined): value is string | number | boolean {

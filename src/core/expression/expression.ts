@@ -13,7 +13,7 @@ export type Expression =
   | { readonly kind: "not"; readonly inner: Expression }
   | { readonly kind: "and" | "or"; readonly parts: readonly Expression[] };
 
-export type Comparator = "==" | "!=" | "<" | "<=" | ">" | ">=";
+export type Comparator = "==" | "!=" | "<" | "<=" | ">" | ">=" | "contains";
 
 export type Operand =
   | { readonly kind: "path"; readonly path: FieldPath }

@@ -20,13 +20,21 @@ type ParsedText<Value> =
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
 
-const COMPARATORS: readonly string[] = ["==", "!=", "<", "<=", ">", ">="] satisfies Comparator[];
+const COMPARATORS: readonly string[] = [
+  "==",
+  "!=",
+  "<",
+  "<=",
+  ">",
+  ">=",
+  "contains",
+] satisfies Comparator[];
 
 const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: false } };
 
 /**
  * Reads a condition on an object: `status.phase == "Ready" && status.replicas >= spec.replicas`. Paths, texts, numbers, true and
- * false; `==`, `!=`, `<`, `<=`, `>`, `>=`; `in [a, b]`; the functions of `readArguments`;
+ * false; `==`, `!=`, `<`, `<=`, `>`, `>=`, `contains`; `in [a, b]`; the functions of `readArguments`;
  * `!`, `&&`, `||` and round brackets. `!` negates a whole comparison.
  * Nothing of it is ever run as code.
  */
@@ -158,7 +166,7 @@ function readComparison(cursor: Cursor): Expression {
 
 function takeComparator(cursor: Cursor): Comparator | undefined {
   const token = peek(cursor);
-  if (token?.kind !== "sign" || !isComparator(token.text)) return undefined;
+  if (token === undefined || token.kind === "text" || !isComparator(token.text)) return undefined;
   take(cursor);
   return token.text;
 }

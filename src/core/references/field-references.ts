@@ -24,7 +24,7 @@ const OBJECT_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 /**
  * The objects named by the fields that match a pattern. `*Suffix` matches the end of a field name and `**` any number
  * of levels; lists are searched item by item. A field holds a name, or an object with `name` or `secretName`, and
- * optionally `namespace` and `kind`. Other values are ignored, because validating them is the CRD's job.
+ * optionally `namespace` and `kind` or `type`. Other values are ignored, because validating them is the CRD's job.
  */
 export function findFieldReferences(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
@@ -36,7 +36,8 @@ export function findFieldReferences(
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
     const written = textAt(value, "namespace") ?? "";
     const namespace = written === "" ? usual : written;
-    const isOfKind = (textAt(value, "kind") ?? kind) === kind;
+    const type = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
+    const isOfKind = (textAt(value, "kind") ?? type ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
       ? [{ id: { group: "", kind, namespace, name }, place: path.slice(1) }]
       : [];

@@ -1,5 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
+/** False also while a role or database that it needs does not exist yet. */
 const DECLARED = { ready: "status.applied" } as const;
 
 export const CLOUDNATIVE_PG: Integration = {
@@ -8,6 +9,7 @@ export const CLOUDNATIVE_PG: Integration = {
     "https://github.com/cloudnative-pg/cloudnative-pg/tree/HEAD/api/v1",
     "https://github.com/cloudnative-pg/cloudnative-pg/blob/HEAD/pkg/reconciler/hibernation/status.go",
     "https://github.com/cloudnative-pg/cloudnative-pg/tree/HEAD/config/crd/bases",
+    "https://github.com/cloudnative-pg/cloudnative-pg/tree/HEAD/internal/controller",
   ],
   health: [
     {
@@ -15,7 +17,7 @@ export const CLOUDNATIVE_PG: Integration = {
       version: { declared: "spec.imageName", container: "postgres" },
       ready: "condition(Ready)",
       progressing: `status.phase != "Cluster in healthy state" || status.readyInstances < spec.instances || condition("cnpg.io/hibernation")`,
-      failed: `status.phase in ["Cluster is unrecoverable and needs manual intervention", "Cluster has incomplete or invalid image catalog", "Invalid cluster definition"]`,
+      failed: `status.phase in ["Cluster is unrecoverable and needs manual intervention", "Cluster has incomplete or invalid image catalog", "Invalid cluster definition", "Cluster cannot execute instance online upgrade due to missing architecture binary"]`,
     },
     {
       kind: "Backup.postgresql.cnpg.io",
@@ -32,11 +34,13 @@ export const CLOUDNATIVE_PG: Integration = {
     { kind: "Database.postgresql.cnpg.io", ...DECLARED },
     { kind: "Publication.postgresql.cnpg.io", ...DECLARED },
     { kind: "Subscription.postgresql.cnpg.io", ...DECLARED },
+    { kind: "DatabaseRole.postgresql.cnpg.io", ...DECLARED },
   ],
   associations: [
     ...[
       "Backup.postgresql.cnpg.io",
       "Database.postgresql.cnpg.io",
+      "DatabaseRole.postgresql.cnpg.io",
       "Publication.postgresql.cnpg.io",
       "Subscription.postgresql.cnpg.io",
     ].map((kind) => ({
@@ -76,6 +80,7 @@ export const CLOUDNATIVE_PG: Integration = {
           "spec.externalClusters[].*Cert",
           "spec.externalClusters[].sslKey",
           "spec.**.secretKeyRef",
+          "spec.imagePullSecrets[]",
           "spec.**.envFrom.secretRef",
         ],
         configMaps: [
@@ -87,6 +92,15 @@ export const CLOUDNATIVE_PG: Integration = {
         ],
       },
       { kinds: ["Pooler.postgresql.cnpg.io"], secrets: ["spec.pgbouncer.*Secret"] },
+      { kinds: ["DatabaseRole.postgresql.cnpg.io"], secrets: ["spec.passwordSecret"] },
+    ],
+  },
+  apply: {
+    neverRecreate: [
+      {
+        kind: "Cluster.postgresql.cnpg.io",
+        reason: "its PersistentVolumeClaims would be deleted too",
+      },
     ],
   },
 };

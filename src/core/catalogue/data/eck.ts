@@ -84,6 +84,7 @@ export const ECK: Integration = {
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
     },
+    // Active is also false until its Elasticsearch exists.
     {
       kind: AUTOSCALER,
       ready: "condition(Active) && condition(Healthy)",

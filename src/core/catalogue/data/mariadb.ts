@@ -11,6 +11,7 @@ export const MARIADB: Integration = {
     "https://github.com/mariadb-operator/mariadb-operator/blob/HEAD/api/v1alpha1/condition_types.go",
     "https://github.com/mariadb-operator/mariadb-operator/tree/HEAD/pkg/condition",
     "https://github.com/mariadb-operator/mariadb-operator/tree/HEAD/config/crd/bases",
+    "https://github.com/mariadb-operator/mariadb-operator/tree/HEAD/internal/controller",
   ],
   health: [
     {
@@ -18,6 +19,7 @@ export const MARIADB: Integration = {
       version: { declared: "spec.image", container: "mariadb" },
       ready: "condition(Ready)",
       progressing: "!condition(Updated) || !condition(StorageResized)",
+      failed: `any(status.conditions, reason in ["InitError", "ScaleOutError", "ReplicaRecoverError", "ReplayBinlogsError"])`,
     },
     // Complete is also true for a Job that has failed.
     { kind: "Backup.k8s.mariadb.com", ...TASK },
@@ -29,6 +31,7 @@ export const MARIADB: Integration = {
     { kind: "User.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "Grant.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "Connection.k8s.mariadb.com", ready: "condition(Ready)" },
+    { kind: "PointInTimeRecovery.k8s.mariadb.com", ready: "true" },
   ],
   associations: [
     ...[
@@ -60,6 +63,7 @@ export const MARIADB: Integration = {
         kinds: [
           "MariaDB.k8s.mariadb.com",
           "ExternalMariaDB.k8s.mariadb.com",
+          "PointInTimeRecovery.k8s.mariadb.com",
           "MaxScale.k8s.mariadb.com",
           "User.k8s.mariadb.com",
           "Connection.k8s.mariadb.com",
@@ -74,6 +78,7 @@ export const MARIADB: Integration = {
           "spec.**.storageAccountKey",
           "spec.volumes[].secret",
           "spec.**.secretKeyRef",
+          "spec.**.imagePullSecrets[]",
           "spec.**.envFrom.secretRef",
         ],
         configMaps: [
@@ -82,6 +87,32 @@ export const MARIADB: Integration = {
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "mariadb-operator",
+        kinds: ["MariaDB.k8s.mariadb.com"],
+        paths: ["/spec/replication/primary/podIndex", "/spec/galera/primary/podIndex"],
+        reason: "the primary after a failover",
+      },
+      {
+        manager: "mariadb-operator",
+        kinds: ["MariaDB.k8s.mariadb.com", "MaxScale.k8s.mariadb.com"],
+        paths: ["/spec"],
+        addsOnly: true,
+        reason: "defaults, such as the names of generated Secrets",
+      },
+    ],
+  },
+  apply: {
+    neverRecreate: [
+      {
+        kind: "MariaDB.k8s.mariadb.com",
+        unless: `!exists(spec.storage.pvcRetentionPolicy.whenDeleted) || spec.storage.pvcRetentionPolicy.whenDeleted != "Delete"`,
+        reason: "its PersistentVolumeClaims would be deleted too",
       },
     ],
   },

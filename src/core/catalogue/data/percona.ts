@@ -7,6 +7,8 @@ export const PERCONA: Integration = {
     "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/pkg/apis/psmdb/v1",
     "https://github.com/percona/percona-xtradb-cluster-operator/tree/HEAD/deploy",
     "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/deploy",
+    "https://github.com/percona/percona-xtradb-cluster-operator/tree/HEAD/pkg/controller/pxc",
+    "https://github.com/percona/percona-server-mongodb-operator/tree/HEAD/pkg/controller/perconaservermongodb",
   ],
   health: [
     { kind: "PerconaServerMongoDB.psmdb.percona.com", version: { declared: "spec.image" } },
@@ -25,6 +27,11 @@ export const PERCONA: Integration = {
       kind: "*.psmdb.percona.com",
       ready: `status.state == "ready"`,
       failed: `status.state in ["error", "rejected"]`,
+    },
+    {
+      kind: "PerconaServerMongoDBClusterSync.psmdb.percona.com",
+      ready: `status.state in ["running", "finalized"]`,
+      failed: `status.state == "failed"`,
     },
   ],
   associations: [
@@ -64,6 +71,62 @@ export const PERCONA: Integration = {
         ],
         secrets: ["spec.secrets.*", "spec.**.*Secret", "spec.users[].passwordSecretRef"],
         configMaps: ["spec.**.configMapRef"],
+      },
+      {
+        kinds: ["*.pxc.percona.com", "*.psmdb.percona.com"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.**.sources.secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+          "spec.**.imagePullSecrets[]",
+          "spec.**.caBundle",
+          "spec.source.credentialsSecret",
+        ],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+        uidLabel: false,
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "percona-*",
+        kinds: ["Secret"],
+        paths: ["/data/*"],
+        addsOnly: true,
+        reason: "the generated passwords of system users",
+      },
+      {
+        manager: "percona-*",
+        kinds: ["PerconaXtraDBCluster.pxc.percona.com", "PerconaServerMongoDB.psmdb.percona.com"],
+        paths: ["/spec/crVersion"],
+        addsOnly: true,
+        reason: "the operator version that the cluster was created with",
+      },
+      {
+        manager: "percona-*",
+        kinds: ["PerconaXtraDBCluster.pxc.percona.com", "PerconaServerMongoDB.psmdb.percona.com"],
+        paths: ["/spec/image", "/spec/*/image"],
+        reason: "an automatic upgrade under spec.upgradeOptions, which a revert would downgrade",
+      },
+    ],
+  },
+  apply: {
+    neverRecreate: [
+      {
+        kind: "PerconaXtraDBCluster.pxc.percona.com",
+        unless: `!exists(metadata.finalizers) || !(metadata.finalizers contains "percona.com/delete-pxc-pvc" || metadata.finalizers contains "delete-pxc-pvc")`,
+        reason: "its PersistentVolumeClaims would be deleted too",
+      },
+      {
+        kind: "PerconaServerMongoDB.psmdb.percona.com",
+        unless: `!exists(metadata.finalizers) || !(metadata.finalizers contains "percona.com/delete-psmdb-pvc" || metadata.finalizers contains "delete-psmdb-pvc")`,
+        reason: "its PersistentVolumeClaims would be deleted too",
       },
     ],
   },

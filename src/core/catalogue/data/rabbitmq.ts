@@ -24,6 +24,7 @@ export const RABBITMQ: Integration = {
     "https://github.com/rabbitmq/cluster-operator/tree/HEAD/config/crd/bases",
     "https://github.com/rabbitmq/messaging-topology-operator/tree/HEAD/config/crd/bases",
     "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/reconcile_scale_zero.go",
+    "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/resource/statefulset.go",
   ],
   health: [
     {
@@ -33,7 +34,12 @@ export const RABBITMQ: Integration = {
       progressing: "!condition(ClusterAvailable)",
       failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "Error"]`,
     },
-    { kind: "*.rabbitmq.com", ready: "condition(Ready)" },
+    // All errors have one reason, also that of a virtual host that does not exist yet.
+    {
+      kind: "*.rabbitmq.com",
+      ready: "condition(Ready)",
+      failed: `status.conditions[type=Ready].message contains "not allowed to reference"`,
+    },
   ],
   associations: TOPOLOGY.map((kind) => ({
     kind,
@@ -51,6 +57,8 @@ export const RABBITMQ: Integration = {
           "spec.tls.caSecretName",
           "spec.secretBackend.externalSecret",
           "spec.**.secretKeyRef",
+          "spec.**.sources.secret",
+          "spec.**.imagePullSecrets[]",
           "spec.**.envFrom.secretRef",
         ],
         configMaps: [
@@ -77,6 +85,14 @@ export const RABBITMQ: Integration = {
         ],
         addsOnly: true,
         reason: "running versions and pending operations",
+      },
+    ],
+  },
+  apply: {
+    neverRecreate: [
+      {
+        kind: "RabbitmqCluster.rabbitmq.com",
+        reason: "its PersistentVolumeClaims may be deleted too",
       },
     ],
   },

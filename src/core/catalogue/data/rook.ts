@@ -55,17 +55,40 @@ export const ROOK: Integration = {
       },
       {
         kinds: ["CephObjectStore.ceph.rook.io"],
-        secrets: ["spec.gateway.sslCertificateRef", "spec.gateway.caBundleRef"],
+        secrets: [
+          "spec.gateway.sslCertificateRef",
+          "spec.gateway.caBundleRef",
+          "spec.gateway.rgwConfigFromSecret.*",
+        ],
       },
       {
         kinds: [
           "CephBlockPool.ceph.rook.io",
           "CephFilesystem.ceph.rook.io",
           "CephRBDMirror.ceph.rook.io",
+          "CephObjectStore.ceph.rook.io",
         ],
         secrets: ["spec.**.peers.secretNames[]"],
       },
       { kinds: ["CephObjectStoreUser.ceph.rook.io"], secrets: ["spec.keys[].*KeyRef"] },
+      { kinds: ["CephBucketTopic.ceph.rook.io"], secrets: ["spec.endpoint.kafka.*SecretRef"] },
+      {
+        kinds: ["CephNFS.ceph.rook.io", "CephObjectStore.ceph.rook.io"],
+        secrets: ["spec.**.secret"],
+        configMaps: ["spec.**.configMap"],
+      },
+      { kinds: ["CephNVMeOFGateway.ceph.rook.io"], configMaps: ["spec.configMapRef"] },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "rook",
+        kinds: ["ObjectBucketClaim.objectbucket.io"],
+        paths: ["/spec/bucketName", "/spec/objectBucketName"],
+        addsOnly: true,
+        reason: "the name of the provisioned bucket",
+      },
     ],
   },
 };

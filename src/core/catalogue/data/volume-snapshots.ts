@@ -6,6 +6,7 @@ export const VOLUME_SNAPSHOTS: Integration = {
   name: "Volume snapshots",
   sources: [
     "https://github.com/kubernetes-csi/external-snapshotter/blob/HEAD/client/apis/volumesnapshot/v1/types.go",
+    "https://github.com/kubernetes-csi/external-snapshotter/tree/HEAD/pkg/common-controller",
   ],
   health: [
     { kind: "VolumeSnapshot.snapshot.storage.k8s.io", ...SNAPSHOT },
@@ -19,5 +20,31 @@ export const VOLUME_SNAPSHOTS: Integration = {
       gate: "exists",
       optional: true,
     },
+    // Missing content is reported as an error.
+    {
+      kind: "VolumeSnapshot.snapshot.storage.k8s.io",
+      field: "spec.source.volumeSnapshotContentName",
+      target: "VolumeSnapshotContent.snapshot.storage.k8s.io",
+      gate: "exists",
+      optional: true,
+    },
   ],
+  ownership: {
+    allow: [
+      {
+        manager: "snapshot-controller",
+        kinds: [
+          "VolumeSnapshot.snapshot.storage.k8s.io",
+          "VolumeSnapshotContent.snapshot.storage.k8s.io",
+        ],
+        paths: [
+          "/spec/volumeSnapshotClassName",
+          "/spec/volumeSnapshotRef/uid",
+          "/metadata/annotations/snapshot.storage.kubernetes.io~1*",
+        ],
+        addsOnly: true,
+        reason: "the default class, and the binding of a snapshot to its content",
+      },
+    ],
+  },
 };

@@ -5,12 +5,22 @@ export const ZALANDO_POSTGRES: Integration = {
   sources: [
     "https://github.com/zalando/postgres-operator/blob/HEAD/pkg/apis/acid.zalan.do/v1/const.go",
     "https://github.com/zalando/postgres-operator/tree/HEAD/manifests",
+    "https://github.com/zalando/postgres-operator/tree/HEAD/pkg/cluster",
   ],
   health: [
     {
       kind: "postgresql.acid.zalan.do",
+      // The image holds several major versions. With a maintenance window, or on a standby, the variable changes before the data does.
+      version: {
+        declared: "spec.postgresql.version",
+        container: "postgres",
+        podLabel: "cluster-name",
+        podField: "spec.containers[name=postgres].env[name=PGVERSION].value",
+        replicas: "spec.numberOfInstances",
+        unless: "exists(spec.maintenanceWindows[0]) || exists(spec.standby)",
+      },
       ready: `status.PostgresClusterStatus == "Running"`,
-      failed: `status.PostgresClusterStatus in ["CreateFailed", "UpdateFailed", "SyncFailed", "Invalid"]`,
+      failed: `status.PostgresClusterStatus in ["CreateFailed", "UpdateFailed", "SyncFailed", "Invalid"] || exists(metadata.annotations["last-major-upgrade-failure"])`,
     },
     { kind: "*.acid.zalan.do", ready: "true" },
   ],
@@ -24,7 +34,37 @@ export const ZALANDO_POSTGRES: Integration = {
           "spec.**.secretKeyRef",
           "spec.**.envFrom.secretRef",
         ],
-        configMaps: ["spec.**.configMapKeyRef", "spec.**.envFrom.configMapRef"],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "postgres-operator",
+        kinds: ["postgresql.acid.zalan.do"],
+        paths: ["/metadata/annotations/last-major-upgrade-*"],
+        addsOnly: true,
+        reason: "it must not repeat a failed major upgrade",
+      },
+      {
+        manager: "postgres-operator",
+        kinds: ["Secret"],
+        paths: ["/data/nextRotation"],
+        addsOnly: true,
+        reason: "the date of the next password rotation",
+      },
+    ],
+  },
+  apply: {
+    neverRecreate: [
+      {
+        kind: "postgresql.acid.zalan.do",
+        reason: "its PersistentVolumeClaims would be deleted too",
       },
     ],
   },

@@ -36,7 +36,15 @@ export const ARGO_ROLLOUTS: Integration = {
   ],
   secrets: {
     references: [
-      { kinds: ["AnalysisTemplate.argoproj.io"], secrets: ["spec.args[].valueFrom.secretKeyRef"] },
+      {
+        kinds: ["AnalysisTemplate.argoproj.io"],
+        secrets: ["spec.**.secretKeyRef", "spec.**.secretRef", "spec.**.secretName"],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
     ],
   },
   ownership: {

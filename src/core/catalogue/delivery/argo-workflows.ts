@@ -2,7 +2,10 @@ import type { Integration } from "../schema/integration.ts";
 
 export const ARGO_WORKFLOWS: Integration = {
   name: "Argo Workflows",
-  sources: ["https://github.com/argoproj/argo-workflows/tree/HEAD/pkg/apis/workflow/v1alpha1"],
+  sources: [
+    "https://github.com/argoproj/argo-workflows/tree/HEAD/pkg/apis/workflow/v1alpha1",
+    "https://github.com/argoproj/argo-workflows/tree/HEAD/workflow/cron",
+  ],
   health: [
     {
       kind: "Workflow.argoproj.io",
@@ -32,13 +35,30 @@ export const ARGO_WORKFLOWS: Integration = {
           "spec.**.*Secret",
           "spec.**.secretName",
           "spec.**.secretKeyRef",
+          "spec.**.sources.secret",
+          "spec.**.imagePullSecrets[]",
           "spec.**.envFrom.secretRef",
         ],
         configMaps: [
           "spec.**.configMap",
+          "spec.**.*ConfigMap",
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "workflow-controller",
+        kinds: ["Workflow.argoproj.io", "CronWorkflow.argoproj.io"],
+        paths: [
+          "/metadata/labels/*workflows.argoproj.io~1*",
+          "/metadata/annotations/*workflows.argoproj.io~1*",
+        ],
+        addsOnly: true,
+        reason: "the phase, and the schedule that was last used",
       },
     ],
   },

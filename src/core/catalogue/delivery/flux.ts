@@ -14,7 +14,7 @@ export const FLUX: Integration = {
     {
       kind: "HelmRelease.helm.toolkit.fluxcd.io",
       ready: "condition(Ready)",
-      failed: `status.conditions[type=Ready].reason in ["InstallFailed", "UpgradeFailed", "TestFailed", "RollbackSucceeded", "RollbackFailed"]`,
+      failed: `status.conditions[type=Ready].reason in ["InstallFailed", "UpgradeFailed", "TestFailed", "RollbackSucceeded", "RollbackFailed", "UninstallFailed"]`,
     },
     // An OCI repository is never reconciled.
     {
@@ -71,6 +71,7 @@ export const FLUX: Integration = {
           "HelmRepository.source.toolkit.fluxcd.io",
           "OCIRepository.source.toolkit.fluxcd.io",
           "Bucket.source.toolkit.fluxcd.io",
+          "HelmChart.source.toolkit.fluxcd.io",
           "Provider.notification.toolkit.fluxcd.io",
           "Receiver.notification.toolkit.fluxcd.io",
           "ImageRepository.image.toolkit.fluxcd.io",

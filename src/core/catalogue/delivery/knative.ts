@@ -7,6 +7,8 @@ export const KNATIVE: Integration = {
   sources: [
     "https://github.com/knative/specs/blob/HEAD/specs/common/error-signalling.md",
     "https://github.com/knative/pkg/blob/HEAD/webhook/resourcesemantics/defaulting/defaulting.go",
+    "https://github.com/knative/serving/tree/HEAD/config/core/300-resources",
+    "https://github.com/knative/eventing/tree/HEAD/config/core/resources",
   ],
   health: [
     // Ready is Unknown during a rollout.
@@ -16,6 +18,7 @@ export const KNATIVE: Integration = {
     { kind: "*.messaging.knative.dev", ...EVENTING },
     { kind: "*.sources.knative.dev", ...EVENTING },
     { kind: "*.flows.knative.dev", ...EVENTING },
+    { kind: "*.sinks.knative.dev", ...EVENTING },
   ],
   ownership: {
     allow: [
@@ -35,6 +38,63 @@ export const KNATIVE: Integration = {
         ],
         addsOnly: true,
         reason: "its webhooks register themselves",
+      },
+    ],
+  },
+  associations: [
+    {
+      kind: "Trigger.eventing.knative.dev",
+      field: "spec.broker",
+      target: "Broker.eventing.knative.dev",
+      gate: "exists",
+      optional: true,
+    },
+    {
+      kind: "DomainMapping.serving.knative.dev",
+      field: "spec.ref",
+      target: "Service.serving.knative.dev",
+      gate: "ready",
+      optional: true,
+    },
+  ],
+  secrets: {
+    references: [
+      {
+        kinds: ["*.serving.knative.dev"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.**.sources.secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+          "spec.**.imagePullSecrets[]",
+        ],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+      },
+      { kinds: ["Broker.eventing.knative.dev"], configMaps: ["spec.config"], uidLabel: false },
+      {
+        kinds: ["IntegrationSource.sources.knative.dev", "IntegrationSink.sinks.knative.dev"],
+        secrets: ["spec.**.secret.ref"],
+        uidLabel: false,
+      },
+      {
+        kinds: ["JobSink.sinks.knative.dev"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.**.sources.secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+          "spec.**.imagePullSecrets[]",
+        ],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+        uidLabel: false,
       },
     ],
   },

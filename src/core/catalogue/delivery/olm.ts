@@ -22,8 +22,13 @@ export const OLM: Integration = {
     {
       kind: "CatalogSource.operators.coreos.com",
       ready: `status.connectionState.lastObservedState == "READY"`,
+      failed: `status.reason == "SpecInvalidError"`,
     },
-    { kind: "OperatorGroup.operators.coreos.com", ready: "exists(status.lastUpdated)" },
+    {
+      kind: "OperatorGroup.operators.coreos.com",
+      ready: "exists(status.lastUpdated)",
+      progressing: "condition(MultipleOperatorGroup) || condition(OperatorGroupServiceAccount)",
+    },
   ],
   secrets: {
     references: [

@@ -1,5 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
+const ROUTES = ["HTTP", "GRPC", "TLS", "TCP", "UDP"].map(
+  (name) => `${name}Route.gateway.networking.k8s.io`,
+);
+
 const ROUTE = {
   ready: "all(status.parents, condition(Accepted))",
   progressing: "any(status.parents, !condition(ResolvedRefs))",
@@ -25,11 +29,13 @@ export const GATEWAY_API: Integration = {
         "any(status.listeners, !condition(Accepted) || !condition(Programmed) || !condition(ResolvedRefs) || condition(Conflicted))",
       failed: `!condition(Accepted) && status.conditions[type=Accepted].reason != "Pending"`,
     },
-    { kind: "HTTPRoute.gateway.networking.k8s.io", ...ROUTE },
-    { kind: "GRPCRoute.gateway.networking.k8s.io", ...ROUTE },
-    { kind: "TLSRoute.gateway.networking.k8s.io", ...ROUTE },
-    { kind: "TCPRoute.gateway.networking.k8s.io", ...ROUTE },
-    { kind: "UDPRoute.gateway.networking.k8s.io", ...ROUTE },
+    ...ROUTES.map((kind) => ({ kind, ...ROUTE })),
+    {
+      kind: "BackendTLSPolicy.gateway.networking.k8s.io",
+      ready: "all(status.ancestors, condition(Accepted))",
+      progressing: "any(status.ancestors, !condition(ResolvedRefs))",
+      failed: `any(status.ancestors, conditions[type=Accepted].reason in ["Invalid", "Conflicted"])`,
+    },
   ],
   associations: [
     {
@@ -39,24 +45,20 @@ export const GATEWAY_API: Integration = {
       gate: "exists",
       optional: true,
     },
-    ...["HTTPRoute.gateway.networking.k8s.io", "GRPCRoute.gateway.networking.k8s.io"].map(
-      (kind) => ({
-        kind,
-        field: "spec.parentRefs[]",
-        target: "Gateway.gateway.networking.k8s.io",
-        gate: "exists",
-        optional: true,
-      }),
-    ),
-    ...["HTTPRoute.gateway.networking.k8s.io", "GRPCRoute.gateway.networking.k8s.io"].map(
-      (kind) => ({
-        kind,
-        field: "spec.rules[].backendRefs[]",
-        target: "Service",
-        gate: "exists",
-        optional: true,
-      }),
-    ),
+    ...ROUTES.map((kind) => ({
+      kind,
+      field: "spec.parentRefs[]",
+      target: "Gateway.gateway.networking.k8s.io",
+      gate: "exists",
+      optional: true,
+    })),
+    ...ROUTES.map((kind) => ({
+      kind,
+      field: "spec.rules[].backendRefs[]",
+      target: "Service",
+      gate: "exists",
+      optional: true,
+    })),
   ],
   secrets: {
     references: [

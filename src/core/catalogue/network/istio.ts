@@ -5,6 +5,8 @@ export const ISTIO: Integration = {
   sources: [
     "https://istio.io/docs/reference/config/config-status",
     "https://github.com/istio/api/blob/001ca68fb1a774a8c2e760d0d49d8a9b26598509/operator/v1alpha1/operator.proto",
+    "https://github.com/istio/api/tree/HEAD/kubernetes",
+    "https://github.com/istio/istio/issues/45204",
   ],
   health: [
     {
@@ -23,9 +25,18 @@ export const ISTIO: Integration = {
   secrets: {
     references: [
       {
-        kinds: ["Gateway.networking.istio.io", "DestinationRule.networking.istio.io"],
-        secrets: ["spec.**.tls.credentialName"],
+        kinds: [
+          "Gateway.networking.istio.io",
+          "DestinationRule.networking.istio.io",
+          "Sidecar.networking.istio.io",
+        ],
+        secrets: [
+          "spec.**.tls.credentialName",
+          "spec.**.tls.credentialNames[]",
+          "spec.**.tls.caCertCredentialName",
+        ],
       },
+      { kinds: ["*.extensions.istio.io"], secrets: ["spec.**.imagePullSecret"] },
     ],
   },
   ownership: {

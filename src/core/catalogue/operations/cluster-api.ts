@@ -2,7 +2,7 @@ import type { Integration } from "../schema/integration.ts";
 
 const MACHINES = {
   ready: "condition(Ready) || (!exists(status.conditions[type=Ready]) && condition(Available))",
-  progressing: `condition(RollingOut) || condition(ScalingUp) || condition(ScalingDown) || condition(Paused) || status.updatedReplicas < status.replicas || status.phase in ["Pending", "Provisioning", "ScalingUp", "ScalingDown"]`,
+  progressing: `condition(RollingOut) || condition(ScalingUp) || condition(ScalingDown) || condition(Paused) || status.updatedReplicas < status.replicas || status.upToDateReplicas < status.replicas || status.phase in ["Pending", "Provisioning", "ScalingUp", "ScalingDown"]`,
   failed: `status.phase == "Failed" || exists(status.failureReason)`,
 } as const;
 
@@ -16,6 +16,7 @@ export const CLUSTER_API: Integration = {
     { kind: "MachineDeployment.cluster.x-k8s.io", ...MACHINES },
     { kind: "MachinePool.cluster.x-k8s.io", ...MACHINES },
     { kind: "KubeadmControlPlane.controlplane.cluster.x-k8s.io", ...MACHINES },
+    { kind: "MachineHealthCheck.cluster.x-k8s.io", ready: "condition(RemediationAllowed)" },
   ],
   associations: [
     {
@@ -38,6 +39,22 @@ export const CLUSTER_API: Integration = {
       {
         kinds: ["KubeadmControlPlane.controlplane.cluster.x-k8s.io"],
         secrets: ["spec.kubeadmConfigSpec.**.secret"],
+      },
+      // Labels can be passed on to machines.
+      { kinds: ["*.bootstrap.cluster.x-k8s.io"], secrets: ["spec.**.secret"], uidLabel: false },
+      {
+        kinds: [
+          "Machine.cluster.x-k8s.io",
+          "MachineDeployment.cluster.x-k8s.io",
+          "MachinePool.cluster.x-k8s.io",
+        ],
+        secrets: ["spec.**.bootstrap.dataSecretName"],
+        uidLabel: false,
+      },
+      {
+        kinds: ["ClusterResourceSet.addons.cluster.x-k8s.io"],
+        secrets: ["spec.resources[]"],
+        configMaps: ["spec.resources[]"],
       },
     ],
   },

@@ -1,6 +1,10 @@
 import type { Integration } from "../schema/integration.ts";
 
-const PACKAGE = { ready: "condition(Installed) && condition(Healthy)" } as const;
+/** Healthy is false, with the same reason, while the package starts. */
+const PACKAGE = {
+  ready: "condition(Installed) && condition(Healthy)",
+  failed: `status.conditions[type=Healthy].message contains "incompatible Crossplane version"`,
+} as const;
 
 const PROVIDER_CONFIG = { ready: "true" } as const;
 
@@ -13,11 +17,14 @@ const MANAGED = {
 export const CROSSPLANE: Integration = {
   name: "Crossplane",
   sources: [
-    "https://github.com/crossplane/crossplane-runtime/blob/HEAD/apis/common/v1/condition.go",
+    "https://github.com/crossplane/crossplane/blob/HEAD/apis/core/v2/condition.go",
     "https://github.com/crossplane/crossplane/blob/HEAD/apis/pkg/v1/conditions.go",
     "https://github.com/crossplane/crossplane/tree/HEAD/cluster/crds",
     "https://github.com/crossplane/crossplane-runtime/blob/HEAD/pkg/meta/meta.go",
     "https://github.com/crossplane/crossplane-runtime/blob/HEAD/pkg/reconciler/managed/api.go",
+    "https://github.com/crossplane/crossplane/tree/HEAD/internal/controller/pkg",
+    "https://github.com/crossplane-contrib/provider-helm/tree/HEAD/package/crds",
+    "https://github.com/crossplane-contrib/provider-upjet-aws/blob/HEAD/examples/rds/v1beta1/instance.yaml",
   ],
   health: [
     { kind: "Provider.pkg.crossplane.io", ...PACKAGE },
@@ -31,13 +38,24 @@ export const CROSSPLANE: Integration = {
     { kind: "*.crossplane.io", ...MANAGED },
     { kind: "*.upbound.io", ...MANAGED },
   ],
-  associations: ["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({
-    kind,
-    field: "spec.runtimeConfigRef",
-    target: "DeploymentRuntimeConfig.pkg.crossplane.io",
-    gate: "exists",
-    optional: true,
-  })),
+  associations: [
+    ...["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({
+      kind,
+      field: "spec.runtimeConfigRef",
+      target: "DeploymentRuntimeConfig.pkg.crossplane.io",
+      gate: "exists",
+      optional: true,
+    })),
+    ...["aws.upbound.io", "azure.upbound.io", "gcp.upbound.io", "helm.crossplane.io"].map(
+      (group) => ({
+        kind: `*.${group}`,
+        field: "spec.providerConfigRef",
+        target: `ProviderConfig.${group}`,
+        gate: "exists",
+        optional: true,
+      }),
+    ),
+  ],
   ownership: {
     allow: [
       {
@@ -60,6 +78,41 @@ export const CROSSPLANE: Integration = {
         paths: ["/spec"],
         addsOnly: true,
         reason: "references to composed resources",
+      },
+    ],
+  },
+  secrets: {
+    references: [
+      {
+        kinds: ["*.crossplane.io", "*.upbound.io"],
+        secrets: [
+          "spec.*.secretRef",
+          "spec.pipeline[].credentials[].secretRef",
+          "spec.forProvider.**.*SecretRef",
+          "spec.initProvider.**.*SecretRef",
+          "spec.forProvider.**.secretKeyRef",
+        ],
+        configMaps: ["spec.forProvider.**.configMapKeyRef"],
+      },
+      // Crossplane's own namespace in a default installation.
+      {
+        kinds: ["*.pkg.crossplane.io"],
+        secrets: [
+          "spec.packagePullSecrets[]",
+          "spec.**.pullSecretRef",
+          "spec.**.key.secretRef",
+          "spec.**.secretName",
+          "spec.**.sources.secret",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+          "spec.**.imagePullSecrets[]",
+        ],
+        configMaps: [
+          "spec.**.configMap",
+          "spec.**.configMapKeyRef",
+          "spec.**.envFrom.configMapRef",
+        ],
+        namespace: "crossplane-system",
       },
     ],
   },

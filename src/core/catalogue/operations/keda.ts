@@ -3,6 +3,8 @@ import type { Integration } from "../schema/integration.ts";
 const SCALER = {
   ready: "condition(Ready)",
   progressing: "condition(Paused) || condition(Fallback)",
+  // One reason covers both an invalid spec and a workload that does not exist yet.
+  failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
 } as const;
 
 const AUTHENTICATION = { ready: "true" } as const;
@@ -12,6 +14,7 @@ export const KEDA: Integration = {
   sources: [
     "https://github.com/kedacore/keda/blob/HEAD/apis/keda/v1alpha1/condition_types.go",
     "https://github.com/kedacore/keda/tree/HEAD/config/crd/bases",
+    "https://github.com/kedacore/keda/tree/HEAD/controllers/keda",
   ],
   health: [
     // Active is false whenever there is no load. Ready is false until the scaled workload exists.
@@ -46,13 +49,26 @@ export const KEDA: Integration = {
       // The operator copies labels to its pod templates.
       {
         kinds: ["ScaledJob.keda.sh"],
-        secrets: ["spec.**.secretName", "spec.**.secretKeyRef", "spec.**.envFrom.secretRef"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.**.secretKeyRef",
+          "spec.**.envFrom.secretRef",
+          "spec.**.sources.secret",
+          "spec.**.imagePullSecrets[]",
+        ],
         configMaps: [
           "spec.**.configMap",
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
         uidLabel: false,
+      },
+      // The operator's own namespace in a default installation.
+      {
+        kinds: ["ClusterTriggerAuthentication.keda.sh"],
+        secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],
+        configMaps: ["spec.configMapTargetRef[]"],
+        namespace: "keda",
       },
     ],
   },

@@ -5,6 +5,7 @@ export const OPENTELEMETRY: Integration = {
   sources: [
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/status/collector",
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/config/crd/bases",
+    "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/instrumentation/upgrade",
   ],
   health: [
     // Ready says that the workload was written, not that its pods run.
@@ -16,6 +17,8 @@ export const OPENTELEMETRY: Integration = {
       failed: `status.conditions[type=Ready].reason == "ReconcileError"`,
     },
     { kind: "Instrumentation.opentelemetry.io", ready: "true" },
+    // The status says only that the operator has written the workload.
+    { kind: "TargetAllocator.opentelemetry.io", ready: "exists(status.version)" },
   ],
   secrets: {
     references: [
@@ -27,15 +30,35 @@ export const OPENTELEMETRY: Integration = {
           "OpAMPBridge.opentelemetry.io",
           "Instrumentation.opentelemetry.io",
         ],
-        secrets: ["spec.**.secretName", "spec.**.secretKeyRef", "spec.**.envFrom.secretRef"],
+        secrets: [
+          "spec.**.secretName",
+          "spec.**.secretKeyRef",
+          "spec.**.secret",
+          "spec.**.*Certificate.*Secret",
+          "spec.**.envFrom.secretRef",
+        ],
         configMaps: [
           "spec.configmaps[]",
-          "spec.volumes[].configMap",
+          "spec.**.configMap",
           "spec.exporter.tls.configMapName",
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
         uidLabel: false,
+      },
+    ],
+  },
+  ownership: {
+    allow: [
+      {
+        manager: "manager",
+        kinds: ["Instrumentation.opentelemetry.io"],
+        paths: [
+          "/spec/*/image",
+          "/metadata/annotations/instrumentation.opentelemetry.io~1default-*",
+        ],
+        addsOnly: true,
+        reason: "the default images after an upgrade of the operator",
       },
     ],
   },

@@ -1,6 +1,17 @@
 import type { Integration } from "../schema/integration.ts";
 
-const ISSUER = { ready: "condition(Ready)" } as const;
+/** Other reasons also occur while a Secret is still being issued. */
+const ISSUER = {
+  ready: "condition(Ready)",
+  failed: `status.conditions[type=Ready].reason in ["InvalidConfig", "InvalidURL", "ErrInvalidKeyPair"]`,
+} as const;
+
+const ISSUER_SECRETS = [
+  "spec.**.*SecretRef",
+  "spec.**.secretRef",
+  "spec.**.secretName",
+  "spec.venafi.*.credentialsRef",
+];
 
 export const CERT_MANAGER: Integration = {
   name: "cert-manager",
@@ -8,6 +19,7 @@ export const CERT_MANAGER: Integration = {
     "https://github.com/cert-manager/cert-manager/tree/HEAD/pkg/apis/certmanager/v1",
     "https://github.com/cert-manager/cert-manager/tree/HEAD/deploy/crds",
     "https://github.com/cert-manager/cert-manager/blob/HEAD/pkg/util/useragent.go",
+    "https://github.com/cert-manager/cert-manager/tree/HEAD/pkg/issuer",
   ],
   health: [
     {
@@ -35,14 +47,12 @@ export const CERT_MANAGER: Integration = {
   secrets: {
     references: [
       { kinds: ["Certificate.cert-manager.io"], secrets: ["spec.keystores.*.passwordSecretRef"] },
+      { kinds: ["Issuer.cert-manager.io"], secrets: ISSUER_SECRETS },
+      // The cluster resource namespace of a default installation.
       {
-        kinds: ["Issuer.cert-manager.io"],
-        secrets: [
-          "spec.**.*SecretRef",
-          "spec.**.secretRef",
-          "spec.**.secretName",
-          "spec.venafi.*.credentialsRef",
-        ],
+        kinds: ["ClusterIssuer.cert-manager.io"],
+        secrets: ISSUER_SECRETS,
+        namespace: "cert-manager",
       },
     ],
   },

@@ -1,5 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
+/** InvalidProviderConfig also stands for credentials that do not exist yet. */
 const STORE = {
   ready: "condition(Ready)",
   failed: `status.conditions[type=Ready].reason == "InvalidStoreConfiguration"`,
@@ -11,6 +12,7 @@ export const EXTERNAL_SECRETS: Integration = {
     "https://github.com/external-secrets/external-secrets/tree/HEAD/apis/externalsecrets",
     "https://github.com/external-secrets/external-secrets/tree/HEAD/deploy/crds",
     "https://github.com/external-secrets/external-secrets/blob/HEAD/pkg/controllers/externalsecret/externalsecret_controller.go",
+    "https://github.com/external-secrets/external-secrets/tree/HEAD/pkg/controllers",
   ],
   health: [
     {
@@ -27,6 +29,12 @@ export const EXTERNAL_SECRETS: Integration = {
       kind: "ClusterExternalSecret.external-secrets.io",
       ready: "condition(Ready)",
       progressing: "condition(NotReady)",
+      failed: "exists(status.failedNamespaces[0])",
+    },
+    {
+      kind: "ClusterPushSecret.external-secrets.io",
+      ready: "condition(Ready)",
+      failed: "exists(status.failedNamespaces[0])",
     },
     { kind: "SecretStore.external-secrets.io", ...STORE },
     { kind: "ClusterSecretStore.external-secrets.io", ...STORE },
@@ -47,6 +55,20 @@ export const EXTERNAL_SECRETS: Integration = {
       gate: "ready",
       optional: true,
     },
+    ...["spec.data[].sourceRef.storeRef", "spec.dataFrom[].sourceRef.storeRef"].map((field) => ({
+      kind: "ExternalSecret.external-secrets.io",
+      field,
+      target: "SecretStore.external-secrets.io",
+      gate: "ready",
+      optional: true,
+    })),
+    {
+      kind: "ExternalSecret.external-secrets.io",
+      field: "spec.dataFrom[].sourceRef.generatorRef",
+      target: "Password.generators.external-secrets.io",
+      gate: "exists",
+      optional: true,
+    },
   ],
   secrets: {
     references: [
@@ -57,14 +79,42 @@ export const EXTERNAL_SECRETS: Integration = {
       },
       { kinds: ["PushSecret.external-secrets.io"], secrets: ["spec.selector.secret"] },
       {
-        kinds: ["SecretStore.external-secrets.io", "ClusterSecretStore.external-secrets.io"],
-        secrets: [
-          "spec.provider.**.*SecretRef",
-          "spec.provider.**.*SecretRef.*Id",
-          "spec.provider.**.*SecretRef.*Secret",
-          "spec.provider.**.secretRef",
-          "spec.provider.**.*Token",
+        kinds: [
+          "SecretStore.external-secrets.io",
+          "ClusterSecretStore.external-secrets.io",
+          "*.generators.external-secrets.io",
         ],
+        secrets: [
+          "spec.**.*SecretRef",
+          "spec.**.*SecretRef.*Id",
+          "spec.**.*Secret",
+          "spec.**.secretRef",
+          "spec.**.secretRef.*Id",
+          "spec.**.secretRef.*ID",
+          "spec.**.secretRef.*Key",
+          "spec.**.secretRef.accessType",
+          "spec.**.secretRef.accessTypeParam",
+          "spec.**.secretRef.credentials",
+          "spec.**.secretRef.fingerprint",
+          "spec.**.secretRef.privatekey",
+          "spec.**.*Token",
+          "spec.**.token",
+          "spec.**.*AuthCredentials.*",
+          "spec.**.*KeyRef",
+          "spec.**.*CertRef",
+          "spec.**.authRef",
+          "spec.**.userRef",
+          "spec.**.passcodeRef",
+          "spec.**.roleRef",
+          "spec.**.clientCert",
+          "spec.**.clientCertificate",
+          "spec.**.clientKey",
+          "spec.**.privateKey",
+          "spec.**.basic.password",
+          "spec.**.secret",
+          "spec.**.caProvider",
+        ],
+        configMaps: ["spec.**.caProvider", "spec.**.credConfig"],
       },
     ],
   },

@@ -4,6 +4,7 @@ export const SEALED_SECRETS: Integration = {
   name: "Sealed Secrets",
   sources: [
     "https://github.com/bitnami-labs/sealed-secrets/blob/HEAD/pkg/apis/sealedsecrets/v1alpha1/types.go",
+    "https://github.com/bitnami-labs/sealed-secrets/blob/HEAD/pkg/controller/controller.go",
   ],
   health: [
     { kind: "SealedSecret.bitnami.com", ready: "condition(Synced)", failed: "!condition(Synced)" },
@@ -16,6 +17,16 @@ export const SEALED_SECRETS: Integration = {
         annotation: "sealedsecrets.bitnami.com/patch",
         addsOnly: true,
         reason: "keys patched into an existing Secret",
+      },
+    ],
+  },
+  secrets: {
+    references: [
+      // Any other Secret of that name is its output, or a plain Secret that it is about to replace.
+      {
+        kinds: ["SealedSecret.bitnami.com"],
+        secrets: ["metadata.name"],
+        annotation: "sealedsecrets.bitnami.com/patch",
       },
     ],
   },

@@ -35,6 +35,17 @@ test.each(STATES.map((state) => [state.title, state] as const))("%s", (_title, s
   expect(judgeState(state)).toBe(state.label);
 });
 
+test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
+  "$name has ready, waiting and failed states",
+  ({ health = [] }) => {
+    const index = indexByKind(health);
+    const labels = STATES.filter(({ kind }) => index.get(kind) !== undefined).map(
+      ({ label }) => label,
+    );
+    expect(new Set(labels)).toEqual(new Set(["ready", "waiting", "failed"]));
+  },
+);
+
 test("every result that a rule can give has a state", () => {
   const index = indexByKind(ENTRIES);
   const tested = new Set(STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`));
@@ -64,6 +75,40 @@ test.each([
   ],
 ])("the message for a %s quotes the fields that decide", (kind, line, expected) => {
   expect(briefVerdict(assessHealth(readingOf(parseState(kind, line).object)))).toBe(expected);
+});
+
+const KIND = "Pool.example.org";
+const SCALER = {
+  kind: "Scaler.example.org",
+  version: "v1",
+  target: KIND,
+  targetName: "spec.pool",
+  fields: [],
+};
+
+test.each([
+  [
+    { apply: { neverRecreate: [{ kind: KIND, unless: "spec.keep contains" }] } },
+    "is missing a value",
+  ],
+  [
+    { external: { endpoints: [{ kind: KIND, path: "status", version: "v" }] } },
+    "is not a valid URL path",
+  ],
+  [
+    { external: { endpoints: [{ kind: KIND, path: "/", version: "v." }] } },
+    "is missing a field name",
+  ],
+  [
+    { ownership: { autoscalers: [{ ...SCALER, items: "spec.sets[0]" }] } },
+    "is not a valid field path",
+  ],
+  [
+    { associations: [{ kind: "*.example.org", field: "spec.a", target: KIND }] },
+    "has a kind pattern",
+  ],
+])("the configuration %j is rejected", (keys, what) => {
+  expect(parseStack(keys)).toMatchObject({ problems: [{ what: expect.stringContaining(what) }] });
 });
 
 describe("a stack's own rule", () => {
@@ -98,6 +143,24 @@ describe("a stack's own rule", () => {
       "the generation can be required",
       [{ kind, observedGeneration: "required" }],
       "phase: Healthy",
+      "waiting",
+    ],
+    [
+      "contains finds a part of a string",
+      [{ kind, ready: `status.a contains "up"` }],
+      "a: it is up",
+      "ok",
+    ],
+    [
+      "contains finds only whole items",
+      [{ kind, ready: `status.a contains "up"` }],
+      "a: [setup]",
+      "waiting",
+    ],
+    [
+      "contains is unknown for other types",
+      [{ kind, ready: `!(status.a contains "up")` }],
+      "a: 3",
       "waiting",
     ],
     ["a pattern covers a group", [{ kind: "*.argoproj.io", ready: "true" }], "phase: Paused", "ok"],

@@ -38,6 +38,13 @@ test.each(
   CephObjectStoreUser.ceph.rook.io | {store: t} | CephObjectStore.ceph.rook.io/shop/t | ready
   OpenTelemetryCollector.opentelemetry.io | {envFrom: [{secretRef: {name: t}}]} | Secret/shop/t | exists
   PackageInstall.packaging.carvel.dev | {values: [{secretRef: {name: t}}]} | Secret/shop/t | exists
+  Agent | {daemonSet: {podTemplate: {spec: {imagePullSecrets: [{name: t}]}}}} | Secret/shop/t | exists
+  Service.serving.knative.dev | {template: {spec: {volumes: [{secret: {secretName: t}}]}}} | Secret/shop/t | exists
+  DomainMapping.serving.knative.dev | {tls: {secretName: t}} | Secret/shop/t | exists
+  Broker.eventing.knative.dev | {config: {kind: ConfigMap, name: t, namespace: knative}} | ConfigMap/knative/t | exists
+  SecretStore.external-secrets.io | {provider: {vault: {caProvider: {type: ConfigMap, name: t}}}} | ConfigMap/shop/t | exists
+  GithubAccessToken.generators.external-secrets.io | {auth: {privateKey: {secretRef: {name: t}}}} | Secret/shop/t | exists
+  Instance.rds.aws.m.upbound.io | {forProvider: {passwordSecretRef: {name: t}}} | Secret/shop/t | exists
 `),
 )(
   "%s with %s comes after %s, if that is in the stack",
@@ -50,6 +57,29 @@ test.each(
     expect(edgesOf(dependent)).toEqual([]);
   },
 );
+
+test.each(
+  parseTable(`
+  ClusterIssuer.cert-manager.io | {ca: {secretName: t}} | Secret/cert-manager/t
+  ClusterTriggerAuthentication.keda.sh | {secretTargetRef: [{name: t}]} | Secret/keda/t
+  Provider.pkg.crossplane.io | {packagePullSecrets: [{name: t}]} | Secret/crossplane-system/t
+  ProviderConfig.aws.upbound.io | {credentials: {secretRef: {name: t, namespace: cloud}}} | Secret/cloud/t
+  Instance.rds.aws.upbound.io | {providerConfigRef: {name: t}, writeConnectionSecretToRef: {name: t, namespace: shop}} | ProviderConfig.aws.upbound.io/t
+`),
+)("the cluster-scoped %s with %s comes after %s", (kind, spec = "", target = "") => {
+  expect(
+    edgesOf(manifest(`${kind}/d`, { spec }), manifest(target), manifest("Secret/shop/t")),
+  ).toEqual([`${target}@exists`]);
+});
+
+test("a SealedSecret comes after a Secret that it patches, but not one that it replaces", () => {
+  const sealed = manifest("SealedSecret.bitnami.com/shop/t");
+  const annotations = { "sealedsecrets.bitnami.com/patch": "true" };
+  expect(edgesOf(sealed, manifest("Secret/shop/t", { annotations }))).toEqual([
+    "Secret/shop/t@exists",
+  ]);
+  expect(edgesOf(sealed, manifest("Secret/shop/t"))).toEqual([]);
+});
 
 const KAFKA = "Kafka.kafka.strimzi.io/shop/main";
 const topic = manifest("KafkaTopic.kafka.strimzi.io/shop/orders", {
@@ -111,3 +141,16 @@ test.each(["{app: a}", "{matchLabels: {app: a}}"])(
     expect(configuredTargets(config, manifests)).toEqual(["Service/shop/a"]);
   },
 );
+
+test("a configured pattern replaces the built-in reference of a kind", () => {
+  const config =
+    'secrets: { references: [{ kinds: ["*.cert-manager.io"], secrets: ["spec.**.secretName"], namespace: pki }] }';
+  const issuer = manifest("ClusterIssuer.cert-manager.io/d", { spec: "{ca: {secretName: t}}" });
+  expect(
+    configuredTargets(config, [
+      issuer,
+      manifest("Secret/pki/t"),
+      manifest("Secret/cert-manager/t"),
+    ]),
+  ).toEqual(["Secret/pki/t"]);
+});

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
 import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
@@ -80,6 +81,7 @@ interface Row {
   /** Of the live object alone. */
   readonly live?: JsonObject;
   readonly code?: string;
+  readonly neverRecreate?: readonly RecreateEntry[];
   /** Action, phase, and the code of the refusal; `says`: a part of what it says. */
   readonly is: string;
   readonly says?: string;
@@ -98,7 +100,7 @@ function refusedChange(row: Row): { readonly brief: string; readonly says: strin
   const old = manifest(id, { annotations, spec: `{tag: '1'${more}}` });
   const next = manifest(id, { annotations, spec: `{tag: '2'${more}}` });
   const live = editObject(appliedAt(old, OLD), "kubectl-edit", edit);
-  const rules = { isPreflighted: true };
+  const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const look = lookOf({ git: [next], before: [old], live: [live], rules });
   const [object] = decide(look, { refuse: { [`ask preflight ${id}`]: code } }).plan.objects;
   const parts = [object?.action, object?.phase, object?.refusal?.code];
@@ -238,4 +240,36 @@ describe("a change that the server refuses", () => {
     const memory = memoryOf({ [ID]: object?.learned ?? {} });
     expect(decide({ ...look, memory }).asked).not.toContain(PREFLIGHT);
   });
+});
+
+test.each<[string, boolean, Partial<Row>]>([
+  ["Cluster.postgresql.cnpg.io", false, {}],
+  [
+    "Cluster.postgresql.cnpg.io",
+    true,
+    { neverRecreate: [{ kind: "Cluster.postgresql.cnpg.io", unless: "true", reason: "" }] },
+  ],
+  [
+    "Disk.example.org",
+    false,
+    { neverRecreate: [{ kind: "Disk.example.org", unless: "spec.missing", reason: "data" }] },
+  ],
+  ["StatefulSet.apps", true, {}],
+  ["KafkaNodePool.kafka.strimzi.io", true, { more: ", storage: {volumes: [{id: 0}]}" }],
+  [
+    "KafkaNodePool.kafka.strimzi.io",
+    false,
+    { more: ", storage: {volumes: [{id: 0}, {deleteClaim: true}]}" },
+  ],
+  ["PerconaXtraDBCluster.pxc.percona.com", true, {}],
+  [
+    "PerconaXtraDBCluster.pxc.percona.com",
+    false,
+    { live: { metadata: { finalizers: ["percona.com/delete-pxc-pvc"] } } },
+  ],
+])("a %s may be recreated: %s, with %j", (kind, isAllowed, row) => {
+  const is = isAllowed ? "recreate ApplyingChanges" : "hold Stalled immutable";
+  expect(
+    refusedChange({ ...row, title: kind, id: `${kind}/shop/x`, annotations: RECREATE, is }).brief,
+  ).toBe(is);
 });

@@ -59,3 +59,9 @@ describe("O12: the version in an answer", () => {
     expect(endpoint && readExternalVersion(endpoint, { version: { number } })).toBe(version);
   });
 });
+
+test.each([ES, "Store.example.org"])("a configured endpoint is used for %s", (kind) => {
+  const entry = { kind, path: "/about", version: "builds[0].release" };
+  expect(findEndpoint(kind, [entry])).toBe(entry);
+  expect(readExternalVersion(entry, { builds: [{ release: "1.2.3" }] })).toBe("1.2.3");
+});

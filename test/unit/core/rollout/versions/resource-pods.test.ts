@@ -61,3 +61,34 @@ test("a pod without a version makes the lowest one unknown", () => {
     versionsOf("Store.example.org", "{spec: {version: '2.0'}}", ["a=a:2.0", "a=a"]).unknown,
   ).toEqual(["p1"]);
 });
+
+test.each([
+  ["[]", { declared: "17", running: ["16", "17"], unknown: [] }],
+  ["['01:00-02:00']", { declared: undefined, running: [] }],
+])(
+  "Zalando's Postgres with the maintenance windows %s has the versions %j",
+  (windows, expected) => {
+    const pods = [
+      ["postgres", "16"],
+      ["postgres", "17"],
+      ["logical-backup", "15"],
+    ].map(([name, value], at) =>
+      liveObject(
+        `Pod/shop/p${at}`,
+        JSON.stringify({
+          metadata: { labels: { "cluster-name": "main" } },
+          spec: {
+            containers: [{ name, image: "spilo-17:4.0-p2", env: [{ name: "PGVERSION", value }] }],
+          },
+        }),
+      ),
+    );
+    const object = liveObject(
+      "postgresql.acid.zalan.do/shop/main",
+      `{spec: {postgresql: {version: '17'}, maintenanceWindows: ${windows}}}`,
+    );
+    expect(
+      readVersions(readingOf(object, { pods }), { paths: new Map(), trust: "status" }),
+    ).toMatchObject(expected);
+  },
+);
