@@ -1,22 +1,20 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../src/core/object/json.ts";
-import { parseKind } from "../../../src/core/object/object-id.ts";
-import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import {
-  deployment,
-  idIn,
-  manifestFiles,
-  marked,
-  settings,
-  targetIn,
-} from "../../support/manifests/kube-manifests.ts";
+import { describeReal } from "../../support/cluster/real-cluster.ts";
+import { deployment, idIn, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { parseState } from "../../support/rollout/health-states.ts";
+import {
+  after,
+  findLive,
+  OPEN,
+  resource,
+  serve,
+  THING,
+  writeStatus,
+} from "../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { blockersOf, passUntil } from "../../support/stack/follow-stack.ts";
-import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
+import { openTestStack } from "../../support/stack/test-stack.ts";
 
-const OPEN = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-const THING = "Thing.health.test.lockstep.dev";
 const ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
 
 /** A kind, an unhealthy state, what the blocker then quotes, and a healthy state. */
@@ -106,6 +104,24 @@ const CASES = [
   ],
   [THING, "waiting | | phase: Calm", `ready: 'status.phase == "Calm"'`, "| | phase: Ready"],
   [THING, "waiting | | phase: Ready, conditions: 3", "unexpected type", "| Ready=True"],
+  [
+    THING,
+    "waiting | | phase: Ready, conditions: [{type: Degraded, status: true}]",
+    "unexpected type",
+    "| Ready=True",
+  ],
+  [
+    "Prometheus.monitoring.coreos.com",
+    "waiting | Available=True Reconciled=True | replicas: 2, updatedReplicas: [1]",
+    "unexpected type",
+    "| | updatedReplicas: 2",
+  ],
+  [
+    "Agent.agent.k8s.elastic.co",
+    "waiting | | observedGeneration: 1, health: yellow",
+    "yellow",
+    "| | health: green",
+  ],
 ] as const;
 
 describeReal("the status that operators write", () => {
@@ -232,56 +248,3 @@ describeReal("the status that operators write", () => {
     expect(await findLive(stack, [dependent])).toHaveLength(1);
   });
 });
-
-function resource(key: string, name: string, spec: JsonObject): JsonObject {
-  const { kind, group } = parseKind(key);
-  return { apiVersion: `${group}/v1alpha1`, kind, metadata: { name }, spec };
-}
-
-function after(name: string, target: string): JsonObject {
-  return marked(settings(name, { a: "1" }), { annotations: { "lockstep.dev/after": target } });
-}
-
-async function findLive(
-  stack: TestStack,
-  objects: readonly JsonObject[],
-): Promise<readonly JsonObject[]> {
-  const found = await Promise.all(
-    objects.map(async (each) => admin().find(targetIn(stack.namespace, each))),
-  );
-  return found.filter((each) => each !== undefined);
-}
-
-async function writeStatus(stack: TestStack, target: JsonObject, state: string): Promise<void> {
-  const { status } = parseState(THING, state).object;
-  await admin().patch(
-    targetIn(stack.namespace, target),
-    { merge: { status } },
-    { as: "operator", subresource: "status" },
-  );
-}
-
-/** The CRD stays, because other tests may use the kind at the same time. */
-async function serve(key: string, status: JsonObject): Promise<void> {
-  const { kind, group } = parseKind(key);
-  const plural = `${kind.toLowerCase()}${kind.endsWith("s") ? "es" : "s"}`;
-  const schema = { openAPIV3Schema: { type: "object", properties: { spec: OPEN, status } } };
-  const versions = [
-    { name: "v1alpha1", served: true, storage: true, schema, subresources: { status: {} } },
-  ];
-  await admin().apply(
-    {
-      apiVersion: "apiextensions.k8s.io/v1",
-      kind: "CustomResourceDefinition",
-      metadata: {
-        name: `${plural}.${group}`,
-        annotations: { "api-approved.kubernetes.io": "unapproved, a stand-in" },
-      },
-      spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
-    },
-    { as: "guest", force: true },
-  );
-  await eventually(`${kind} is served`, async () =>
-    admin().list({ apiVersion: `${group}/v1alpha1`, kind, namespace: "default" }),
-  );
-}

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
-import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import type { JsonObject } from "../../../src/core/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../support/cluster/custom-kinds.ts";
-import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { deployment, idIn, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { operate } from "../../support/rollout/operator-kinds.ts";
 import { blockersOf, passes, passUntil } from "../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { commitOnly, findLive } from "../../support/stack/whole-commits.ts";
@@ -10,17 +11,6 @@ import { commitOnly, findLive } from "../../support/stack/whole-commits.ts";
 function running(name: string, tag: string, after?: string): JsonObject {
   const metadata = after === undefined ? {} : { annotations: { "lockstep.dev/after": after } };
   return deployment(name, { metadata, pod: { containers: [{ name, image: `${name}:${tag}` }] } });
-}
-
-/** Applies a workload as the operator of a live resource does. */
-async function operate(owner: JsonObject, workload: JsonObject): Promise<void> {
-  const { apiVersion = "", kind = "" } = owner;
-  const { name = "", namespace = "", uid = "" } = objectAt(owner, "metadata") ?? {};
-  const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }];
-  await admin().apply(
-    { ...workload, metadata: { ...objectAt(workload, "metadata"), namespace, ownerReferences } },
-    { as: "manager" },
-  );
 }
 
 describeReal("Version gates beyond Elastic", () => {

@@ -1,5 +1,5 @@
 import { memoize } from "../../base/memoize.ts";
-import { isJsonList, isJsonObject, type JsonObject, valueAt } from "../../object/json.ts";
+import { valueAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findCatalogueRule } from "../health-rule.ts";
@@ -9,6 +9,7 @@ import { conditionStatus, conditionText, hasStatus } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessByConventions, readSigns } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
+import { findMalformedField } from "./malformed-status.ts";
 import { assessByCatalogueRule, assessByUserRule } from "./rule.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
@@ -59,18 +60,6 @@ function assessCustomKind(reading: RolloutReading): Verdict {
   const rule = findCatalogueRule(object) ?? {};
   const verdict = assessByCatalogueRule(object, rule);
   return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(reading) : verdict;
-}
-
-/** What cannot be read might contradict the rest of the status. */
-function findMalformedField(object: JsonObject): string | undefined {
-  const status = valueAt(object, "status") ?? {};
-  if (!isJsonObject(status)) return "status";
-  const observed = valueAt(status, "observedGeneration") ?? 0;
-  if (typeof observed !== "number" && typeof observed !== "string") {
-    return "status.observedGeneration";
-  }
-  const conditions = valueAt(status, "conditions") ?? [];
-  return isJsonList(conditions) && conditions.every(isJsonObject) ? undefined : "status.conditions";
 }
 
 /** Names the pod that holds a rollout up; one that cannot get better by waiting fails at once, unless it is paused. */

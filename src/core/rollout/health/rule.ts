@@ -1,6 +1,7 @@
 import { describeCause, describeFields } from "../../expression/description.ts";
 import { evaluateExpression } from "../../expression/evaluation.ts";
 import type { Expression } from "../../expression/expression.ts";
+import { findMistypedFields } from "../../expression/type-mismatch.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { HealthRule } from "../health-rule.ts";
 import { hasStatus, NO_STATUS } from "../status.ts";
@@ -38,6 +39,12 @@ function assess(
   if (rule.progressing !== undefined && evaluateExpression(rule.progressing, object) === "true") {
     return waiting("RollingOut", describe(rule.progressing, "progressing"));
   }
-  if (rule.ready === undefined || evaluateExpression(rule.ready, object) === "true") return OK;
-  return waiting("NotReady", describe(rule.ready, "ready"));
+  if (rule.ready !== undefined && evaluateExpression(rule.ready, object) !== "true") {
+    return waiting("NotReady", describe(rule.ready, "ready"));
+  }
+  // A missing field reports no failure, but an unreadable one might.
+  const [mistyped] = [rule.failed, rule.progressing].flatMap((each) =>
+    each === undefined ? [] : findMistypedFields(each, object),
+  );
+  return mistyped === undefined ? OK : waiting("NotReady", `${mistyped} has an unexpected type`);
 }

@@ -1,0 +1,78 @@
+import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
+import { parseKind } from "../../../src/core/object/object-id.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { marked, settings, targetIn } from "../manifests/kube-manifests.ts";
+import { eventually } from "../runner/eventually.ts";
+import type { TestStack } from "../stack/test-stack.ts";
+import { parseState } from "./health-states.ts";
+
+export const OPEN = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+export const THING = "Thing.health.test.lockstep.dev";
+
+export function resource(key: string, name: string, spec: JsonObject): JsonObject {
+  const { kind, group } = parseKind(key);
+  return { apiVersion: `${group}/v1alpha1`, kind, metadata: { name }, spec };
+}
+
+export function after(name: string, target: string): JsonObject {
+  return marked(settings(name, { a: "1" }), { annotations: { "lockstep.dev/after": target } });
+}
+
+export async function findLive(
+  stack: TestStack,
+  objects: readonly JsonObject[],
+): Promise<readonly JsonObject[]> {
+  const found = await Promise.all(
+    objects.map(async (each) => admin().find(targetIn(stack.namespace, each))),
+  );
+  return found.filter((each) => each !== undefined);
+}
+
+export async function writeStatus(
+  stack: TestStack,
+  target: JsonObject,
+  state: string,
+): Promise<void> {
+  const { status } = parseState(THING, state).object;
+  await admin().patch(
+    targetIn(stack.namespace, target),
+    { merge: { status } },
+    { as: "operator", subresource: "status" },
+  );
+}
+
+/** The CRD stays, because other tests may use the kind at the same time. */
+export async function serve(key: string, status: JsonObject): Promise<void> {
+  const { kind, group } = parseKind(key);
+  const plural = `${kind.toLowerCase()}${kind.endsWith("s") ? "es" : "s"}`;
+  const schema = { openAPIV3Schema: { type: "object", properties: { spec: OPEN, status } } };
+  const versions = [
+    { name: "v1alpha1", served: true, storage: true, schema, subresources: { status: {} } },
+  ];
+  await admin().apply(
+    {
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: {
+        name: `${plural}.${group}`,
+        annotations: { "api-approved.kubernetes.io": "unapproved, a stand-in" },
+      },
+      spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
+    },
+    { as: "guest", force: true },
+  );
+  await eventually(`${kind} is served`, async () =>
+    admin().list({ apiVersion: `${group}/v1alpha1`, kind, namespace: "default" }),
+  );
+}
+
+/** Applies a workload as the operator of a live resource does. */
+export async function operate(owner: JsonObject, workload: JsonObject): Promise<void> {
+  const { apiVersion = "", kind = "" } = owner;
+  const { name = "", namespace = "", uid = "" } = objectAt(owner, "metadata") ?? {};
+  const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }];
+  await admin().apply(
+    { ...workload, metadata: { ...objectAt(workload, "metadata"), namespace, ownerReferences } },
+    { as: "manager" },
+  );
+}

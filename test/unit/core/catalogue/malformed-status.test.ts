@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
+import { findMalformedField } from "../../../../src/core/rollout/health/malformed-status.ts";
+import { judgeState, readStates } from "../../../support/rollout/health-states.ts";
+
+/** Copies of a value in which one part has the wrong shape. */
+function malform(value: Json): readonly Json[] {
+  if (isJsonList(value)) {
+    const inside = value.flatMap((item, at) => malform(item).map((each) => value.with(at, each)));
+    return ["x", 7, { x: value }, ...inside];
+  }
+  if (!isJsonObject(value)) return [[value], { x: value }];
+  const inside = Object.entries(value).flatMap(([key, member]) =>
+    malform(member).map((each) => ({ ...value, [key]: each })),
+  );
+  return ["x", 7, [value], ...inside];
+}
+
+test.each(["catalogue", "conventions"])(
+  "no unhealthy state of the %s becomes ready when a part of its status is malformed",
+  (name) => {
+    const states = readStates(name)
+      .filter(
+        (state) => judgeState(state) !== "ready" && findMalformedField(state.object) === undefined,
+      )
+      .flatMap((state) =>
+        malform(state.object["status"] ?? {}).map((status) => ({
+          ...state,
+          title: `${state.kind} ${JSON.stringify(status)}`,
+          object: { ...state.object, status },
+        })),
+      );
+    expect(states.length).toBeGreaterThan(100);
+    const opened = states.filter((each) => judgeState(each) === "ready");
+    expect(opened.map(({ title }) => title)).toEqual([]);
+  },
+);
