@@ -61,7 +61,8 @@ export async function fetchNamed({ ca, port }: VersionServer, name: string): Pro
   const signal = AbortSignal.timeout(5_000);
   try {
     const access = { url, authorization: "Basic eDp5", ca };
-    const answer = await fetchVersion({ access, kind: ELASTICSEARCH, addresses, signal });
+    const endpoint = { kind: ELASTICSEARCH, path: "/", version: "version.number" };
+    const answer = await fetchVersion({ access, endpoint, addresses, signal });
     return answer.kind === "version" ? answer.version : faultOf(answer);
   } catch (error) {
     return nameFault(error) ?? String(error);

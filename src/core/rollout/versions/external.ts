@@ -80,8 +80,9 @@ export function findEndpoint(
 /** The version in a response, or `serverless`; `undefined` when it holds neither. */
 export function readExternalVersion(endpoint: EndpointEntry, answer: Json): string | undefined {
   const serverless = compileExpression(endpoint.serverless);
-  if (serverless !== undefined && evaluateExpression(serverless, answer) === "true")
+  if (serverless !== undefined && evaluateExpression(serverless, answer) === "true") {
     return "serverless";
+  }
   const release = RELEASE.exec(textAt(fieldAt(answer, compilePath(endpoint.version))) ?? "")?.[1];
   return parseVersion(release) === undefined ? undefined : release;
 }

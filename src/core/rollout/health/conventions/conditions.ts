@@ -63,12 +63,15 @@ function meaningUnlessTrue(condition: Json, kind: string, isReady: boolean): Mea
   const isNeeded =
     REQUIRED.test(type) ||
     (isFalse && REQUIRED_PART.test(type)) ||
-    (!isReady && isFalse && type === "Initialized") ||
-    (!isReady && !OPTIONAL.test(type) && meaningOf(type, kind) === "ready");
+    (!isReady && isStepToReady(type, kind));
   if (!isNeeded && type !== "Progressing") return "unknown";
   const reason = textAt(condition, "reason") ?? "";
   if (isFalse && isFinal(type, reason)) return "failed";
   return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
+}
+
+function isStepToReady(type: string, kind: string): boolean {
+  return type === "Initialized" || (!OPTIONAL.test(type) && meaningOf(type, kind) === "ready");
 }
 
 /** `Succeeded` is the result of a run, which is not tried again. */

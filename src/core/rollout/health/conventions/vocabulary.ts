@@ -46,9 +46,12 @@ export function meaningOf(text: string, kind: string): Meaning {
   if (RECORD_KIND.test(kind) && words.join("") === "created") return "ready";
   // In `ReadyToStart` and `RunningHooks` the good word is not the subject.
   if (READY.has(words.at(-1) ?? "") || READY.has(words.join(""))) return "ready";
+  return isBusy(words) ? "waiting" : "unknown";
+}
+
+function isBusy(words: readonly string[]): boolean {
   const [first = ""] = words;
-  const isBusy = (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(words.at(-1) ?? "");
-  return isBusy ? "waiting" : "unknown";
+  return (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(words.at(-1) ?? "");
 }
 
 /** Whether the text is one word that is bad news in whichever field it stands. */
