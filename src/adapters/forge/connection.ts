@@ -7,6 +7,7 @@ import type {
 } from "../../core/config/agent-config.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
+import { type PreviewForge } from "../../ports/preview-forge.ts";
 import { TokenFile } from "../files/token-file.ts";
 import { openOfferBranch } from "../git/branches/proposal-branch.ts";
 import type { Committer, SignCommit } from "../git/store/commit-writer.ts";
@@ -15,6 +16,7 @@ import { createGitHubForge, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
+import { PreviewApi } from "./previews.ts";
 
 /** What main hands in. Nothing here reads the environment. */
 export interface ForgeSurroundings {
@@ -45,14 +47,15 @@ const FORGES = {
 } as const;
 
 /** The forge of a stack's pull request; nothing is requested yet. */
-export function openForge(config: PullRequestConfig, surroundings: ForgeSurroundings): ForgePort {
+export function openForge(
+  config: PullRequestConfig,
+  surroundings: ForgeSurroundings,
+): ForgePort & { readonly previews: PreviewForge } {
   const { api, repository } = config;
   const { create, headersOf } = FORGES[config.forge];
   const readToken = tokenReader(config, surroundings);
-  return create(new ForgeHttp({ ...accessOf(config, surroundings), readToken, headersOf }), {
-    api,
-    repository,
-  });
+  const http = new ForgeHttp({ ...accessOf(config, surroundings), readToken, headersOf });
+  return { ...create(http, { api, repository }), previews: new PreviewApi(http, config) };
 }
 
 /** Nothing is read or requested yet. */

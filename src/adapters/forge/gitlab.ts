@@ -219,6 +219,6 @@ function parse(json: Json): {
  * A backslash before it is not shown.
  * @see https://docs.gitlab.com/user/project/quick_actions/
  */
-function escapeQuickActions(text: string): string {
+export function escapeQuickActions(text: string): string {
   return text.replaceAll(/^([^\S\r\n]*)(?=\/[a-z_]+(?:\s|$))/gim, "$1\\");
 }

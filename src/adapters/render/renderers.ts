@@ -14,6 +14,7 @@ import { DownloadCache } from "./remote/cache.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { Http } from "./remote/http.ts";
 import { Repositories, type Surroundings } from "./remote/repositories.ts";
+import { SOPS_PLACEHOLDERS } from "./sops/placeholders.ts";
 import { Sops } from "./sops/sops.ts";
 
 /** To add a renderer, give it a folder and list it here. */
@@ -26,7 +27,7 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  surroundings: Surroundings,
+  surroundings: Surroundings & { readonly isUnmerged?: boolean },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
@@ -38,10 +39,13 @@ export function openRenderers(
     privateParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
   };
   const keyFile = stack.decryption?.ageKeyFile;
-  const sops = new Sops(
-    stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
-    host,
-  );
+  const sops =
+    surroundings.isUnmerged === true && stack.decryption !== undefined
+      ? SOPS_PLACEHOLDERS
+      : new Sops(
+          stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
+          host,
+        );
   const access = new Access(stack.remotes, configFolder, variables);
   const cache = new DownloadCache(join(workDir, "downloads"));
   const tools = {

@@ -5,6 +5,7 @@ import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { describeDifferences } from "../../core/messages/differences.ts";
 import { objectKey } from "../../core/object/object-id.ts";
+import { addDiffs } from "../planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -14,12 +15,16 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
  */
 export async function previewStack(
   stack: Reconciler,
-  { isOfRef = false }: { readonly isOfRef?: boolean } = {},
+  {
+    isOfRef = false,
+    hasDiffs = false,
+  }: { readonly isOfRef?: boolean; readonly hasDiffs?: boolean } = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status } = await stack.pass({ isPreview: true });
+  const { status, planned } = await stack.pass({ isPreview: true });
   const isKnown = !isOfRef || !stack.errors.has("source");
   const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isKnown;
+  if (isPlan && hasDiffs && planned !== undefined) return addDiffs(status, planned, stack.setup);
   return isPlan
     ? status
     : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };

@@ -14,7 +14,7 @@ import { LeaderElector } from "../leader/elector.ts";
 import { StackDependencies } from "../order/dependencies.ts";
 import { OtherStacks } from "../order/other-stacks.ts";
 import { Promoter } from "../order/promoter.ts";
-import { PlannerState } from "../planning/planner-state.ts";
+import { type PlannedPass, PlannerState } from "../planning/planner-state.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { PullRequestPublisher } from "../publish/pull-requests.ts";
 import { ReportPublisher } from "../publish/reports.ts";
@@ -39,6 +39,8 @@ export interface PassOutcome {
   readonly startedAtMs: number;
   readonly durationMs: number;
   readonly steps: readonly PassStep[];
+  /** Only of a preview with a complete plan. */
+  readonly planned?: PlannedPass | undefined;
   /** With unmasked values. Empty while the plan still has unanswered queries. */
   readonly drifts: readonly PlannedDrift[];
   /** Something was written or lost a race, so another pass is due at once. */
@@ -331,6 +333,7 @@ export class Reconciler {
     }
     return {
       steps: execution.steps,
+      planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
       requeues: execution.isMoving || plan.active.some(({ isUnsettled }) => isUnsettled),
       requeueAtMs: this.#nextTime(plan.lookAgainAtMs),

@@ -33,6 +33,7 @@ export async function runAsReplica<
         .length,
     onPeerWebhook() {
       for (const { source } of stacks) source.fetches.fire();
+      webhooks.refreshPreviews();
     },
   });
   webhooks.onAccepted = () => members.relayWebhook();

@@ -14,15 +14,21 @@ export class WebhookRouter {
   onAccepted: (() => void) | undefined;
   readonly #routes = new Set<{
     readonly repository: string | undefined;
+    readonly refreshPreviews: () => void;
     readonly triggers: readonly (() => void)[];
   }>();
 
   /** @returns a function that removes the stack. */
-  add({ pullRequests, setup, source }: Reconciler): () => void {
+  add(
+    { pullRequests, setup, source }: Reconciler,
+    refreshPreviews: () => void = () => undefined,
+  ): () => void {
     const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
     const route = {
       repository: repositoryKey(setup.config.source.url),
+      refreshPreviews,
       triggers: [
+        refreshPreviews,
         throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetches.fire()),
         throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
       ],
@@ -32,6 +38,11 @@ export class WebhookRouter {
       this.#routes.delete(route);
       for (const timer of timers) timer.stop();
     };
+  }
+
+  /** For a webhook that another replica received. */
+  refreshPreviews(): void {
+    for (const route of this.#routes) route.refreshPreviews();
   }
 
   /** Triggers the stacks of these repositories, or all stacks if none of them is a URL. @returns how many. */

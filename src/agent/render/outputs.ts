@@ -33,12 +33,11 @@ interface Prepared {
   readonly job: RenderJob | RenderError;
 }
 
-/** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
-export async function renderFiles(
+async function prepareJobs(
   commit: string,
   selected: readonly SelectedFile[],
   options: RenderOptions,
-): Promise<Outputs> {
+): Promise<readonly Prepared[]> {
   const { source, helm, cache, renderers, now } = options;
   const revision = commit + JSON.stringify(helm);
   const context: RenderContext = {
@@ -48,7 +47,7 @@ export async function renderFiles(
     entries: once(async () => source.readRepositoryTree(commit)),
     capabilities: once(options.capabilities),
   };
-  const prepared = await mapAll(selected, async (file) => ({
+  return mapAll(selected, async (file) => ({
     path: file.path,
     job: await orError(
       file.path,
@@ -57,6 +56,27 @@ export async function renderFiles(
       ),
     ),
   }));
+}
+
+/** Identifies everything that a render of these files would read, without rendering. */
+export async function readInputKeys(
+  commit: string,
+  selected: readonly SelectedFile[],
+  options: RenderOptions,
+): Promise<readonly string[]> {
+  return (await prepareJobs(commit, selected, options)).map(({ job }) =>
+    job instanceof RenderError ? job.message : job.key,
+  );
+}
+
+/** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
+export async function renderFiles(
+  commit: string,
+  selected: readonly SelectedFile[],
+  options: RenderOptions,
+): Promise<Outputs> {
+  const { cache } = options;
+  const prepared = await prepareJobs(commit, selected, options);
   const results = await mapAll(withoutParts(prepared), async ({ path, job }) =>
     job instanceof RenderError ? job : orError(path, runCached(path, job, options)),
   );

@@ -80,6 +80,8 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "ports" | "clu
   readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
   readonly offerRules: OfferRules;
   readonly renderers: readonly Renderer[];
+  /** The sources show a pull request, which gets placeholders for variables from Secrets. */
+  readonly isUnmerged?: boolean;
 }
 
 interface SetupOutside {

@@ -1,6 +1,7 @@
 import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
+import { withPlaceholders } from "../../core/inputs/placeholders.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
@@ -59,7 +60,9 @@ export class ClosedSibling {
   async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
     const { clock } = this.#setup.ports;
     const cluster = this.#setup.clusterFor(this.#sibling.config);
-    const variables = await new VariableSources(this.#sibling.config, cluster).read();
+    const read = await new VariableSources(this.#sibling.config, cluster).read();
+    const variables =
+      this.#setup.isUnmerged === true ? withPlaceholders(read, this.#setup.ports.digest) : read;
     const options = describeCheckOut(
       { ...this.#sibling, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },

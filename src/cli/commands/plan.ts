@@ -21,7 +21,7 @@ export async function showPlan(
   const problems = await findPlanProblems(preview, loaded, outside);
   if (problems.length > 0) return showProblems(command, problems, outside);
   const results = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
-    previewStack(stack, { isOfRef: command.ref !== undefined }),
+    previewStack(stack, { isOfRef: command.ref !== undefined, hasDiffs: true }),
   );
   const render = command.isMarkdown === true ? renderMarkdown : renderPlan;
   return showDocument(command, { stacks: results }, { outside, render });

@@ -1,3 +1,4 @@
+import { PreviewPublisher } from "../../agent/previews/publisher.ts";
 import type { LiveView } from "../../agent/reconcile/live-view.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Parsed, Problem } from "../../core/base/problem.ts";
@@ -24,6 +25,8 @@ import type { Palette } from "../terminal/palette.ts";
 export interface OpenedStack {
   readonly stack: Reconciler;
   readonly lease: LeasePort;
+  /** Absent unless the stack previews pull requests. */
+  readonly openPreviews?: (() => PreviewPublisher) | undefined;
 }
 
 /** What a stack is opened with. */

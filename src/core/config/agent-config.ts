@@ -134,6 +134,8 @@ export interface StackConfig {
   };
   readonly ignore: readonly WrittenIgnoreRule[];
   readonly fights: FightRules;
+  /** The forge whose pull requests are previewed; `undefined` if previews are off. */
+  readonly previews?: PullRequestConfig | undefined;
   readonly notifications?: readonly ReceiverConfig[] | undefined;
   readonly secrets: {
     readonly watch: "labelled" | "all" | "off";

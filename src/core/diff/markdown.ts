@@ -119,7 +119,7 @@ function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
 function renderDiff(name: string, lines: readonly string[]): string {
   const code = lines.map((line) =>
     breakCommands(line)
-      .replaceAll("```", "``\\u0060")
+      .replaceAll(/(?<=``)`/g, "\\u0060")
       // GitLab takes a line that starts with a slash for a command.
       .replace(/^ (?= *\/)/, "·"),
   );

@@ -74,10 +74,12 @@ async function runOn(
       runAsReplica(
         opened,
         { signal: outside.signal, webhooks },
-        async ({ stack, lease }, balancer) => {
+        async ({ stack, lease, openPreviews }, balancer) => {
           running.push(stack);
           let previous: StackStatus | undefined;
-          const leave = webhooks.add(stack);
+          const previews = openPreviews?.();
+          const stopPreviews = previews?.start(outside.schedule);
+          const leave = webhooks.add(stack, () => previews?.refresh());
           await runStack(stack, {
             signal: outside.signal,
             schedule: outside.schedule,
@@ -86,6 +88,7 @@ async function runOn(
             onStatus: (next, outcome) => {
               const other = stack.elector.otherHolder;
               live.take(stack, outcome);
+              previews?.notePass();
               progress.show(next, other, outcome?.steps);
               // Plain progress lines in a pipe have no level that a log collector could alert on.
               if (!outside.stderr.isTerminal && outside.stderr.log === undefined) {
@@ -97,7 +100,9 @@ async function runOn(
               progress.print(hint);
               hint = "";
             },
-          }).finally(leave);
+          })
+            .finally(leave)
+            .finally(stopPreviews);
         },
       ),
     );

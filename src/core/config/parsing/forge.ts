@@ -24,6 +24,17 @@ export function normalisePullRequest(
   };
 }
 
+/** Previews use the forge of `reports.pullRequest`, and have the same keys for a stack without that section. */
+export function normalisePreviews(
+  stack: WrittenStack,
+  cluster: string,
+): PullRequestConfig | undefined {
+  if (stack.previews?.enabled !== true) return undefined;
+  const { enabled: _, ...keys } = stack.previews;
+  const pullRequest = stack.reports.pullRequest ?? { ...keys, labels: [], includeRights: false };
+  return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
+}
+
 export function normaliseGitHubApp(stack: WrittenStack): GitHubAppConfig | undefined {
   const { githubApp } = stack.source;
   return githubApp && { ...githubApp, ...locateForge(stack) };

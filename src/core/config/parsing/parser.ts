@@ -5,7 +5,7 @@ import type { Lint } from "../../manifest/manifest.ts";
 import type { AgentConfig, HooksConfig, StackConfig, WrittenIgnoreRule } from "../agent-config.ts";
 import { fillBranch } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
-import { normaliseGitHubApp, normalisePullRequest } from "./forge.ts";
+import { normaliseGitHubApp, normalisePreviews, normalisePullRequest } from "./forge.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
 import { type WrittenConfig, writtenConfig } from "./schema.ts";
@@ -130,6 +130,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       ...(written.ownership.strict && { isStrict: true }),
     },
     ignore: written.ignore.map(normaliseIgnore),
+    previews: normalisePreviews(written, cluster),
     notifications: written.notifications,
     fights: normaliseFights(written.fights),
     secrets: normaliseSecrets(written.secrets),

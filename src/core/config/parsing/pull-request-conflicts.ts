@@ -18,15 +18,54 @@ export function findPullRequestFaults(
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
     const mine = branches[index];
-    if (section === undefined || mine === undefined) return findAppFaults(stack, index);
+    if (section === undefined || mine === undefined)
+      return isPreviewed(stack) ? findPreviewFaults(stack, index) : findAppFaults(stack, index);
     return [
-      ...findSourceFaults(stack, index),
-      ...findAppFaults(stack, index),
-      ...findTokenFaults(stack, index),
-      ...findRepositoryFaults(stack, index),
+      ...findForgeFaults(stack, index),
+      ...(isPreviewed(stack) ? findPreviewFaults(stack, index) : []),
       ...findBranchFaults(mine, branches),
     ];
   });
+}
+
+function findForgeFaults(stack: Json, index: number): readonly PullRequestFault[] {
+  return [findSourceFaults, findAppFaults, findTokenFaults, findRepositoryFaults].flatMap((find) =>
+    find(stack, index),
+  );
+}
+
+function isPreviewed(stack: Json): boolean {
+  return valueAt(stack, "previews", "enabled") === true;
+}
+
+/** Without `reports.pullRequest`, the forge keys of `previews` follow the same rules. */
+function findPreviewFaults(stack: Json, index: number): readonly PullRequestFault[] {
+  const path = ["stacks", index, "previews"];
+  const name = `stacks[${index}].previews`;
+  const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
+  if (hasSourceKey(stack, "tag", "semver", "commit")) {
+    return [
+      {
+        path,
+        what: `${name} needs a source that follows a branch`,
+        expected: "no tag, semver or commit in source",
+      },
+    ];
+  }
+  if (objectAt(stack, "reports", "pullRequest") !== undefined) {
+    return Object.keys(keys).map((key) => ({
+      path: [...path, key],
+      what: `${name}.${key} cannot be combined with reports.pullRequest`,
+      expected: "the key in reports.pullRequest, which previews use too",
+    }));
+  }
+  return findForgeFaults({ ...objectAt(stack), reports: { pullRequest: keys } }, index).map(
+    ({ what, expected }) => ({
+      path,
+      what: what.replace(nameOf(index), name),
+      expected: expected.replace("opening", "commenting on"),
+    }),
+  );
 }
 
 function addressOf(stack: Json): ForgeAddress {

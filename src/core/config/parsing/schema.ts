@@ -219,13 +219,17 @@ const secrets = section({
     .default([]),
 });
 
-const pullRequest = section({
+const forgeKeys = {
   forge: z.enum(FORGES).optional(),
   api: text(checkForgeApi).optional(),
   repository: text(checkForgeRepository).optional(),
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),
   caFile: plain.optional(),
+};
+
+const pullRequest = section({
+  ...forgeKeys,
   includeRights: z.boolean().default(false),
   labels: z
     .array(text(checkForgeLabel))
@@ -302,6 +306,7 @@ const stack = section({
   skipLabels: z.array(text(CHECK_TEXT.skipLabel)).default([]),
   secrets: secrets.prefault({}),
   reports: reports.prefault({}),
+  previews: section({ enabled: z.boolean().default(false), ...forgeKeys }).optional(),
   notifications: z.array(receiverConfig).optional(),
 });
 

@@ -101,7 +101,6 @@ export interface PendingChange {
   /** The last applied intent, if it is known. */
   readonly applied: JsonObject | undefined;
   readonly wanted: JsonObject;
-  readonly isMember: boolean;
   readonly isSensitive: boolean;
   readonly generated: readonly GeneratedField[];
 }

@@ -31,7 +31,6 @@ export function findPendingChange(
     live,
     applied: lastApplied.kind === "known" ? lastApplied.intent.body : undefined,
     wanted: item.wanted.body,
-    isMember: item.isMember,
     isSensitive: isSensitive(manifest.digest, appliedDigestOf(live), item.memory.appliedDigest),
     generated: manifest.rendering?.generated ?? [],
   };

@@ -1,0 +1,158 @@
+import { ForgeError } from "../../core/base/errors.ts";
+import { type Json, numberAt, textAt } from "../../core/object/json.ts";
+import {
+  type ForgeComment,
+  type OpenPullRequest,
+  type PreviewForge,
+} from "../../ports/preview-forge.ts";
+import { escapeQuickActions } from "./gitlab.ts";
+import { ForgeHttp } from "./http.ts";
+import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
+
+const COMMIT = /^[0-9a-f]{40}$/;
+
+/** Both spellings, as each forge ignores the other one. */
+const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
+
+/**
+ * Pull requests and their comments at GitHub, Gitea or GitLab.
+ * @see https://docs.github.com/en/rest/issues/comments
+ * @see https://docs.gitlab.com/api/notes/
+ */
+export class PreviewApi implements PreviewForge {
+  readonly #http: ForgeHttp;
+  readonly #forge: "gitea" | "github" | "gitlab";
+  readonly #root: string;
+  #user: { readonly id: number | undefined } | undefined;
+
+  constructor(
+    http: ForgeHttp,
+    {
+      forge,
+      repository,
+    }: { readonly forge: "gitea" | "github" | "gitlab"; readonly repository: string },
+  ) {
+    this.#http = http;
+    this.#forge = forge;
+    this.#root =
+      forge === "gitlab" ? `/projects/${encodeURIComponent(repository)}` : `/repos/${repository}`;
+  }
+
+  async listOpen(base: string): Promise<readonly OpenPullRequest[]> {
+    const filter = {
+      gitea: "pulls?state=open&base_branch",
+      github: "pulls?state=open&base",
+      gitlab: "merge_requests?state=opened&target_branch",
+    }[this.#forge];
+    const path = `${this.#root}/${filter}=${encodeURIComponent(base)}&${PAGE_SIZE}`;
+    const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
+    const pulls: OpenPullRequest[] = [];
+    for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
+      pulls.push(...page.flatMap((each) => parse(each, base) ?? []));
+    }
+    // In Gitea's AGit flow, anyone who can read the repository opens a pull request that has no branch.
+    return pulls.filter(
+      ({ headCommit, branch }) =>
+        COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
+    );
+  }
+
+  async findMergeBase(
+    { number, headCommit, mergeBase }: OpenPullRequest,
+    tip: string,
+  ): Promise<string> {
+    const question = {
+      method: "GET",
+      action: `find the merge base of pull request ${number}`,
+    } as const;
+    let found = mergeBase;
+    if (this.#forge === "gitlab") {
+      const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
+      found = textAt(await this.#http.ask({ ...question, path }), "id");
+    } else if (this.#forge === "github") {
+      // Only the first page carries the patches, which can exceed the limit of a response.
+      const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
+      found = textAt(await this.#http.ask({ ...question, path }), "merge_base_commit", "sha");
+    }
+    if (found !== undefined && COMMIT.test(found)) return found;
+    throw new ForgeError("bad-answer", `the forge names no merge base for pull request ${number}`);
+  }
+
+  async findComment(number: number, prefix: string): Promise<ForgeComment | undefined> {
+    const list =
+      this.#forge === "gitlab"
+        ? `merge_requests/${number}/notes?sort=asc&`
+        : `issues/${number}/comments?`;
+    const question = {
+      path: `${this.#root}/${list}${PAGE_SIZE}`,
+      action: `read the comments of pull request ${number}`,
+    };
+    let found: ForgeComment | undefined;
+    for await (const page of readPages(this.#http, question)) {
+      for (const each of page) {
+        const [id, body = ""] = [numberAt(each, "id"), textAt(each, "body")];
+        if (id !== undefined && body.startsWith(prefix) && (await this.#mayBeOurs(each)))
+          found = { id, body };
+      }
+    }
+    return found;
+  }
+
+  async editComment(number: number, { id, body }: ForgeComment): Promise<void> {
+    const action = `edit a comment on pull request ${number}`;
+    await this.#http.ask(
+      this.#forge === "gitlab"
+        ? {
+            method: "PUT",
+            path: `${this.#root}/merge_requests/${number}/notes/${id}`,
+            body: { body: escapeQuickActions(body) },
+            action,
+          }
+        : { method: "PATCH", path: `${this.#root}/issues/comments/${id}`, body: { body }, action },
+    );
+  }
+
+  /** A GitHub App, and a Gitea token without `read:user`, may not ask who they are. */
+  async #mayBeOurs(comment: Json): Promise<boolean> {
+    try {
+      this.#user ??= {
+        id: numberAt(
+          await this.#http.ask({ method: "GET", path: "/user", action: "read its own user" }),
+          "id",
+        ),
+      };
+    } catch (error) {
+      if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
+      this.#user = { id: undefined };
+    }
+    if (this.#user.id === undefined)
+      return this.#forge !== "github" || textAt(comment, "user", "type") === "Bot";
+    return this.#user.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id");
+  }
+}
+
+function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined {
+  const origin = numberAt(json, "head", "repo", "id");
+  const isOwn = origin !== undefined && origin === numberAt(json, "base", "repo", "id");
+  if (!isOwn || textAt(json, "base", "ref") !== base) return undefined;
+  return {
+    number: numberAt(json, "number") ?? 0,
+    url: textAt(json, "html_url") ?? "",
+    branch: textAt(json, "head", "ref") ?? "",
+    headCommit: textAt(json, "head", "sha") ?? "",
+    mergeBase: textAt(json, "merge_base"),
+  };
+}
+
+function parseMergeRequest(json: Json, base: string): OpenPullRequest | undefined {
+  const origin = numberAt(json, "source_project_id");
+  const isOwn = origin !== undefined && origin === numberAt(json, "target_project_id");
+  if (!isOwn || textAt(json, "target_branch") !== base) return undefined;
+  return {
+    number: numberAt(json, "iid") ?? 0,
+    url: textAt(json, "web_url") ?? "",
+    branch: textAt(json, "source_branch") ?? "",
+    headCommit: textAt(json, "sha") ?? "",
+    mergeBase: undefined,
+  };
+}

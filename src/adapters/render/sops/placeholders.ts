@@ -1,0 +1,81 @@
+import { createHash } from "node:crypto";
+import { parseAllDocuments, visit } from "yaml";
+import { placeholderOf } from "../../../core/inputs/placeholders.ts";
+import { detectFormat } from "./format.ts";
+import { Sops } from "./sops.ts";
+
+const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
+
+/**
+ * Stands in for SOPS where nothing may be decrypted. Each value becomes a placeholder that changes with its ciphertext, so
+ * two commits can still be compared.
+ */
+export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
+  async decrypt(path, encrypted) {
+    const format = detectFormat(path, encrypted);
+    if (format === undefined) return undefined;
+    const secrets: string[] = [];
+    function replace(ciphertext: string): string | number | boolean {
+      const digest = digestOf(ciphertext);
+      secrets.push(placeholderOf(digest));
+      if (ciphertext.endsWith("type:bool]")) return false;
+      if (!/type:(?:int|float)\]$/.test(ciphertext)) return placeholderOf(digest);
+      // Valid as a port, and long enough to be masked.
+      const number = 10_000 + (Number.parseInt(digest.slice(0, 6), 16) % 20_000);
+      secrets.push(String(number));
+      return number;
+    }
+    let text = encrypted.toString();
+    if (format === "binary") text = String(replace(text));
+    else if (format === "yaml" || format === "json")
+      text = replaceInDocuments(text, { path, format }, replace);
+    else {
+      const metadata = format === "ini" ? /^\[sops\][^]*/m : /^sops_.*\n?/gm;
+      text = text.replace(metadata, "").replaceAll(ENCRYPTED, (each) => String(replace(each)));
+    }
+    return { bytes: Buffer.from(text), secrets };
+  },
+};
+
+function replaceInDocuments(
+  text: string,
+  { path, format }: { readonly path: string; readonly format: "yaml" | "json" },
+  replace: (ciphertext: string) => string | number | boolean,
+): string {
+  const documents = parseAllDocuments(text, { logLevel: "silent" }).map((document, index) => {
+    if (document.errors.length > 0) return text;
+    if (document.has("sops")) document.delete("sops");
+    const identity = [["apiVersion"], ["kind"], ["metadata", "name"]].map((steps) =>
+      document.getIn(steps),
+    );
+    if (!identity.includes(undefined) && identity.some(isEncrypted)) {
+      // Which object this is cannot be known, so a Secret named after the file represents it.
+      const file = path
+        .toLowerCase()
+        .replaceAll(/[^a-z0-9]+/g, "-")
+        .slice(-40);
+      const metadata = { name: `encrypted-${file}-${index + 1}` };
+      return `${JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, data: { content: replace(String(document)) } })}\n`;
+    }
+    visit(document, {
+      Scalar(_, node) {
+        if (!isEncrypted(node.value)) return undefined;
+        if (node.value.endsWith("type:comment]")) return visit.REMOVE;
+        node.value = replace(node.value);
+        return undefined;
+      },
+    });
+    return format === "json"
+      ? JSON.stringify(document)
+      : document.toString({ directives: false }).replaceAll(ENCRYPTED, "");
+  });
+  return documents.join("---\n");
+}
+
+function isEncrypted(value: unknown): value is string {
+  return typeof value === "string" && value.startsWith("ENC[AES256_GCM,");
+}
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}

@@ -1,0 +1,116 @@
+import { merge } from "node-diff3";
+import { SourceError } from "../../core/base/errors.ts";
+import { isWithin, plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import { type SourcePort } from "../../ports/source-port.ts";
+
+/** Merging takes quadratic time in the lines between the first and the last change of a file. */
+const MERGED_LINES_MAX = 2_000;
+
+/** Starts the id of a file that both sides changed. The ids of its three versions follow. */
+const MERGED = "merged:";
+
+export interface MergeCommits {
+  readonly tip: string;
+  readonly mergeBase: string;
+  readonly head: string;
+}
+
+/**
+ * A repository in which `head` reads as its merge into `tip`. Otherwise a branch that is behind would seem to undo the commits
+ * that it lacks. A conflict is an error only for a reader of that file.
+ *
+ * @returns a function that gives the source for a stack's path.
+ */
+export async function mergeSource(
+  source: SourcePort,
+  commits: MergeCommits,
+): Promise<(path: string) => SourcePort> {
+  const { head } = commits;
+  const entries = await mergeTrees(source, commits);
+  async function readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return commit === head ? entries : source.readRepositoryTree(commit);
+  }
+  const merged = new Map<string, string>();
+  async function readText(blob: string): Promise<string> {
+    if (!blob.startsWith(MERGED)) return source.readText(blob);
+    const text = merged.get(blob) ?? (await mergeBlobs(source, blob.split(":").slice(1)));
+    merged.set(blob, text);
+    return text;
+  }
+  return (path) => ({
+    findTip: async () => head,
+    readRepositoryTree,
+    async readTree(commit) {
+      const folder = plainFolder(path);
+      const own = (await readRepositoryTree(commit)).filter((each) => isWithin(each.path, folder));
+      if (own.length > 0) return own;
+      throw new SourceError("not-found", `the stack's path ${path} would not exist`);
+    },
+    readText,
+    readBytes: async (blob) =>
+      blob.startsWith(MERGED) ? Buffer.from(await readText(blob)) : source.readBytes(blob),
+    readCommit: async (commit) => source.readCommit(commit),
+    relate: async (commit, other) => source.relate(commit, other),
+    watch: () => () => undefined,
+    close: async () => undefined,
+  });
+}
+
+async function mergeTrees(
+  source: SourcePort,
+  { tip, mergeBase, head }: MergeCommits,
+): Promise<readonly TreeEntry[]> {
+  if (mergeBase === tip) return source.readRepositoryTree(head);
+  async function read(commit: string): Promise<ReadonlyMap<string, TreeEntry>> {
+    return new Map((await source.readRepositoryTree(commit)).map((each) => [each.path, each]));
+  }
+  const trees = [await read(tip), await read(mergeBase), await read(head)];
+  const paths = new Set(trees.flatMap((tree) => [...tree.keys()]));
+  return [...paths].toSorted().flatMap((path): TreeEntry | TreeEntry[] => {
+    const versions = trees.map((tree) => tree.get(path));
+    const [ours, base, theirs] = versions;
+    if (isSame(theirs, base) || isSame(theirs, ours)) return ours ?? [];
+    if (isSame(ours, base)) return theirs ?? [];
+    return {
+      path,
+      kind: "file",
+      oid: MERGED + versions.map((each) => (each?.kind === "file" ? each.oid : "")).join(":"),
+    };
+  });
+}
+
+function isSame(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
+  return a?.oid === b?.oid && a?.kind === b?.kind;
+}
+
+async function mergeBlobs(source: SourcePort, blobs: readonly string[]): Promise<string> {
+  const lines = blobs.includes("")
+    ? undefined
+    : mergeLines(
+        await Promise.all(blobs.map(async (each) => (await source.readText(each)).split("\n"))),
+      );
+  if (lines !== undefined) return lines.join("\n");
+  throw new SourceError(
+    "unsupported",
+    "both branches changed this file, and the preview cannot merge it; update the branch",
+  );
+}
+
+function mergeLines(versions: readonly (readonly string[])[]): readonly string[] | undefined {
+  const [first = []] = versions;
+  const shortest = Math.min(...versions.map(({ length }) => length));
+  function isCommon(index: number): boolean {
+    return versions.every((each) => each.at(index) === first.at(index));
+  }
+  let [start, end] = [0, 0];
+  while (start < shortest && isCommon(start)) start += 1;
+  while (start + end < shortest && isCommon(-1 - end)) end += 1;
+  const [ours = [], base = [], theirs = []] = versions.map((each) =>
+    each.slice(start, each.length - end),
+  );
+  if (Math.max(ours.length, base.length, theirs.length) > MERGED_LINES_MAX) return undefined;
+  const { conflict, result } = merge(ours, base, theirs);
+  return conflict
+    ? undefined
+    : [...first.slice(0, start), ...result, ...first.slice(first.length - end)];
+}

@@ -1,0 +1,278 @@
+import { isDeepStrictEqual } from "node:util";
+import { ClusterError, SourceError } from "../../core/base/errors.ts";
+import { type Problem } from "../../core/base/problem.ts";
+import { type StackConfig } from "../../core/config/agent-config.ts";
+import { type Review, reviewPlan } from "../../core/diff/review.ts";
+import { type StackStatus } from "../../core/documents/status-document.ts";
+import { withPlaceholders } from "../../core/inputs/placeholders.ts";
+import { SecretValues } from "../../core/inputs/secret-values.ts";
+import { type Manifest } from "../../core/manifest/manifest.ts";
+import { type Desired } from "../../core/plan/model/look.ts";
+import { Comparison } from "../../core/previews/comparison.ts";
+import { reviewPullRequest } from "../../core/previews/disclosure.ts";
+import { describeRef } from "../../core/source/ref.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
+import { type ForgePort } from "../../ports/forge-port.ts";
+import { type LedgerPort } from "../../ports/ledger-port.ts";
+import { type PreviewForge } from "../../ports/preview-forge.ts";
+import { type Renderer } from "../../ports/renderer.ts";
+import { type SourcePort } from "../../ports/source-port.ts";
+import { addDiffs } from "../planning/diffs.ts";
+import { Reconciler } from "../reconcile/reconciler.ts";
+import { selectSource } from "../render/files.ts";
+import { readInputKeys } from "../render/outputs.ts";
+import { openSourceCache } from "../render/source-cache.ts";
+import { type StackSetup } from "../runtime/setup.ts";
+import { StackRegistry } from "../siblings/registry.ts";
+import {
+  type CheckedOut,
+  type CheckOut,
+  type CheckOutOptions,
+  checkOut,
+  readManifests,
+} from "../source/checkout.ts";
+import { describeCheckOut } from "../source/checkout-options.ts";
+
+/** A preview leaves most of the connection to the sync. */
+const CONCURRENCY = 4;
+
+/** What a stack's previews use. None of it is shared with the sync. */
+export interface PreviewPorts {
+  readonly forge: ForgePort & { readonly previews: PreviewForge };
+  /** Discards reports. */
+  readonly ledger: LedgerPort;
+  readonly openSource: (stack: StackConfig) => SourcePort;
+  /** They decrypt nothing. */
+  readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
+}
+
+/** A pull request's head, and the repository in which it reads as merged. */
+export interface Merge {
+  readonly head: string;
+  readonly sourceAt: (path: string) => SourcePort;
+}
+
+export interface Preview {
+  /** `undefined` if the stack is not affected. */
+  readonly review: Review | undefined;
+  /** An error in it may go away without a new commit. */
+  readonly isTransient?: boolean;
+}
+
+type Rendered = CheckOut & { readonly placeholders: readonly string[] };
+
+/** Plans pull requests against one state of the running stack. They share a render cache. */
+export class PreviewPlanner {
+  readonly #stack: Reconciler;
+  readonly #ports: PreviewPorts;
+  readonly #options: CheckOutOptions;
+  readonly #tip: string;
+  readonly #active: Desired | undefined;
+  #before: Rendered | undefined;
+  #tipInputs: string | undefined;
+
+  constructor(stack: Reconciler, ports: PreviewPorts, source: SourcePort) {
+    const { setup } = stack;
+    const { digest } = setup.ports;
+    const { variables = { ok: true, value: undefined }, capabilities } =
+      stack.source.inputs.current;
+    this.#stack = stack;
+    this.#ports = ports;
+    this.#tip = stack.source.tip;
+    this.#active = stack.source.desired;
+    this.#options = {
+      ...describeCheckOut(
+        { ...setup, renderers: ports.openRenderers(setup.config) },
+        { ...setup.ports, source, cache: openSourceCache() },
+      ),
+      capabilities,
+      variables: withPlaceholders(variables, digest),
+      digests: async () => ({ plain: digest, keyed: digest }),
+    };
+  }
+
+  /** Identifies all that the renders before and after a merge read, without rendering. `undefined` if both read the same. */
+  async identify({ head, sourceAt }: Merge): Promise<string | undefined> {
+    const { source, path, variables } = this.#options;
+    this.#tipInputs ??= await this.#inputsOf(this.#tip, source);
+    const inputs = await this.#inputsOf(head, sourceAt(path));
+    return inputs === this.#tipInputs
+      ? undefined
+      : JSON.stringify([this.#tipInputs, inputs, variables]);
+  }
+
+  /** @throws {SourceError} @throws {ClusterError} */
+  async preview(merge: Merge): Promise<Preview> {
+    const { source, path } = this.#options;
+    this.#before ??= this.#active && (await this.#render(this.#active.revision, source));
+    const before = this.#before;
+    if (before?.ok === false) {
+      const notes = [
+        "**No preview:** this stack cannot be rendered without its secrets. Run `lockstep plan --ref <branch>`.",
+      ];
+      return {
+        review: { ...reviewOf([]), notes, summary: "not previewed" },
+        isTransient: before.retryAtMs !== undefined,
+      };
+    }
+    const after = await this.#render(merge.head, merge.sourceAt(path));
+    if (!after.ok)
+      return { review: reviewOf(after.problems), isTransient: after.retryAtMs !== undefined };
+    const comparison = new Comparison(
+      this.#active?.manifests ?? [],
+      before?.value.desired.manifests ?? [],
+      after.value.desired.manifests,
+    );
+    const old = before?.placeholders ?? [];
+    if (comparison.changed.size > 0) {
+      return this.#plan(merge, after.value, {
+        comparison,
+        placeholders: new SecretValues([...old, ...after.placeholders]),
+      });
+    }
+    const isSame = isDeepStrictEqual(new Set(old), new Set(after.placeholders));
+    return {
+      review: isSame
+        ? undefined
+        : { ...reviewOf([]), summary: "encrypted values change, with unknown effect" },
+    };
+  }
+
+  async #inputsOf(commit: string, source: SourcePort): Promise<string> {
+    const options = { ...this.#options, source };
+    try {
+      const markers = options.renderers.flatMap((each) => each.markers);
+      const { plain, builds, problems } = await selectSource(commit, { ...options, markers });
+      const keys = await readInputKeys(commit, [...plain, ...builds], options);
+      return this.#stack.setup.ports.digest(JSON.stringify([keys.toSorted(), problems]));
+    } catch (error) {
+      return asProblem(error, options.path).what;
+    }
+  }
+
+  async #render(commit: string, source: SourcePort): Promise<Rendered> {
+    let placeholders: readonly string[] = [];
+    try {
+      const result = await checkOut(commit, {
+        ...this.#options,
+        source,
+        onSecrets: (values) => {
+          placeholders = values;
+        },
+      });
+      return { ...result, placeholders };
+    } catch (error) {
+      return {
+        ok: false,
+        problems: [asProblem(error, this.#options.path)],
+        leftOut: [],
+        placeholders,
+      };
+    }
+  }
+
+  async #plan(
+    merge: Merge,
+    after: CheckedOut,
+    found: { readonly comparison: Comparison; readonly placeholders: SecretValues },
+  ): Promise<Preview> {
+    const current = this.#stack.status;
+    const desired = found.comparison.toPlan(after.desired);
+    const shadow = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
+      checkOut: async (_, { digests }) => {
+        // Receipts, which save a dry run for each untouched object, are sealed with the stack's digest key.
+        await digests?.(this.#stack.source.inputs.keySecret !== undefined);
+        return { ok: true, value: { ...after, desired } };
+      },
+      readManifests: async (commit) => this.#readApplied(commit, current),
+    });
+    try {
+      await shadow.source.fetch();
+      const { status, planned } = await shadow.pass({ isPreview: true });
+      const outage = status.refusals.find(({ id }) => id === "");
+      if (planned === undefined)
+        throw new ClusterError("unreachable", outage?.message ?? "the plan is incomplete");
+      const review = reviewPullRequest({
+        ...found,
+        current,
+        look: planned.look,
+        planned: await addDiffs(status, planned, shadow.setup),
+      });
+      const isTransient =
+        outage !== undefined ||
+        planned.plan.active.some(
+          ({ refusal, blockers }) =>
+            refusal?.retry === "after-wait" ||
+            blockers.some(({ reason }) => reason === "Unreadable"),
+        );
+      return { review, isTransient: isTransient && review.failures.length > 0 };
+    } finally {
+      await shadow.close();
+    }
+  }
+
+  /** An object without a pending change carries the active manifest, so its commit need not be rendered. */
+  async #readApplied(
+    commit: string,
+    { objects, revision }: StackStatus,
+  ): Promise<readonly Manifest[]> {
+    const applied = objects.filter(({ appliedRevision }) => appliedRevision === commit);
+    const isCurrent =
+      applied.length > 0 &&
+      applied.every(({ action, mode }) => action === "keep" && (mode ?? "enforce") === "enforce");
+    return isCurrent && revision === this.#active?.revision
+      ? this.#active.manifests
+      : readManifests(commit, this.#options);
+  }
+
+  /** The stack without anything that publishes, decrypts or sends credentials. */
+  #setupFor({ sourceAt }: Merge): StackSetup {
+    const { setup } = this.#stack;
+    const { cluster, ownCluster, clock, log, digest, contentKeys } = setup.ports;
+    const own = setup.config.source;
+    const debug = log.debug.bind(log);
+    return {
+      ...setup,
+      isUnmerged: true,
+      rules: { ...setup.rules, isPreflighted: true },
+      concurrency: Math.min(setup.concurrency, CONCURRENCY),
+      config: { ...setup.config, substitute: undefined, dependsOn: undefined, promote: undefined },
+      renderers: this.#options.renderers,
+      openRenderers: this.#ports.openRenderers,
+      openSibling: (sibling) =>
+        sibling.source.url === own.url && describeRef(sibling.source) === describeRef(own)
+          ? sourceAt(sibling.source.path)
+          : this.#ports.openSource(sibling),
+      ports: {
+        cluster,
+        ownCluster,
+        clock,
+        digest,
+        contentKeys,
+        source: sourceAt(own.path),
+        ledger: this.#ports.ledger,
+        metrics: {
+          ...setup.ports.metrics,
+          passStarted: () => undefined,
+          passEnded: () => undefined,
+        },
+        external: { ask: async () => ({ kind: "unpolled" }) },
+        log: { debug, info: debug, warn: debug, error: debug },
+      },
+    };
+  }
+}
+
+function reviewOf(problems: readonly Problem[]): Review {
+  return reviewPlan({ ...emptyStatus(""), problems });
+}
+
+/** An error that the content causes is a finding. An outage is thrown again. */
+function asProblem(error: unknown, where: string): Problem {
+  if (
+    !(error instanceof SourceError) ||
+    !["not-found", "unsupported", "too-large"].includes(error.code)
+  )
+    throw error;
+  return { where, what: error.message, expected: "" };
+}

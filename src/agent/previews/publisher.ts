@@ -1,0 +1,287 @@
+import { AgentError, ForgeError } from "../../core/base/errors.ts";
+import { shortCommit } from "../../core/base/text.ts";
+import { renderReview } from "../../core/diff/markdown.ts";
+import { type Review, reviewPlan, summarizeReview } from "../../core/diff/review.ts";
+import { markdownCode } from "../../core/messages/markdown.ts";
+import { emptyStatus } from "../../core/status/empty-status.ts";
+import { type ForgeComment, type OpenPullRequest } from "../../ports/preview-forge.ts";
+import { type SchedulePort } from "../../ports/schedule-port.ts";
+import { type SourcePort } from "../../ports/source-port.ts";
+import { Reconciler } from "../reconcile/reconciler.ts";
+import { pause } from "../runtime/timers.ts";
+import { Trigger } from "../runtime/trigger.ts";
+import { mergeSource } from "./merged-source.ts";
+import { PreviewPlanner, type PreviewPorts } from "./planner.ts";
+
+/** The shortest time between two listings of the pull requests. */
+const INTERVAL_MS = 1_000;
+/** The first wait after an error. For one pull request it doubles up to `RETRY_MS_MAX`. */
+const RETRY_MS = 60_000;
+const RETRY_MS_MAX = 3_600_000;
+/** How long a preview gives way to a running pass. */
+const YIELD_MS_MAX = 10_000;
+const POLL_MS = 50;
+
+/** What was last done for a pull request. */
+interface Handled {
+  readonly head: string;
+  /** The state of the stack and the merge base at that time. */
+  readonly against: string;
+  readonly fingerprint?: string | undefined;
+  readonly retry?: { readonly atMs: number; readonly waitMs: number };
+}
+
+/** Keeps one comment and one commit status up to date on each pull request that affects a stack. It runs beside the passes. */
+export class PreviewPublisher {
+  readonly #stack: Reconciler;
+  readonly #ports: PreviewPorts;
+  readonly #source: SourcePort;
+  readonly #trigger = new Trigger();
+  readonly #handled = new Map<number, Handled>();
+  /** Of the commit status. It also identifies the comment. */
+  readonly #context: string;
+  #noted = "";
+  #isRequested = false;
+
+  constructor(stack: Reconciler, ports: PreviewPorts) {
+    const { clusterName, config } = stack.setup;
+    this.#stack = stack;
+    this.#ports = ports;
+    this.#source = ports.openSource(config);
+    this.#context = `lockstep/${clusterName}/${config.name}/preview`;
+  }
+
+  /** Asks the forge for changes soon. */
+  refresh(): void {
+    this.#isRequested = true;
+    this.#trigger.fire();
+  }
+
+  /** Called after each pass. */
+  notePass(): void {
+    const { elector, source, hasFinished } = this.#stack;
+    const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
+    // Pods come and go all day, so only the first rest after a commit counts.
+    if (this.#noted === `${state} true` || this.#noted === `${state} ${hasFinished}`) return;
+    this.#noted = `${state} ${hasFinished}`;
+    this.refresh();
+  }
+
+  /** @returns a function that stops it and closes its connections. */
+  start(schedule: SchedulePort): () => Promise<void> {
+    const ending = new AbortController();
+    const running = this.#run(schedule, ending.signal);
+    return async () => {
+      ending.abort();
+      await Promise.all([this.#source.close(), this.#ports.forge.close(), running]);
+    };
+  }
+
+  async #run(schedule: SchedulePort, signal: AbortSignal): Promise<void> {
+    const {
+      config,
+      ports: { clock },
+    } = this.#stack.setup;
+    const stop = schedule.repeat(config.schedule, () => this.refresh());
+    signal.addEventListener("abort", () => this.refresh(), { once: true });
+    try {
+      while (!signal.aborted) {
+        await this.#trigger.wait();
+        let nextAtMs = clock.now() + INTERVAL_MS;
+        try {
+          await this.publish(signal);
+        } catch (error) {
+          this.#warn("cannot preview pull requests", error);
+          nextAtMs = Math.max(
+            clock.now() + RETRY_MS,
+            error instanceof ForgeError ? (error.retryAtMs ?? 0) : 0,
+          );
+          this.refresh();
+        }
+        await pause(clock, Math.max(0, nextAtMs - clock.now()), signal);
+      }
+    } finally {
+      stop();
+    }
+  }
+
+  /** One round over the open pull requests, those with a new commit first. */
+  async publish(signal: AbortSignal): Promise<void> {
+    const { elector, errors, setup, source } = this.#stack;
+    this.#isRequested = false;
+    if (!elector.isLeader) this.#handled.clear();
+    if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
+    const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
+    const open = new Set(pulls.map(({ number }) => number));
+    for (const number of this.#handled.keys()) if (!open.has(number)) this.#handled.delete(number);
+    const { tip } = source;
+    const { status, hasFinished } = this.#stack;
+    if (
+      tip === "" ||
+      status.tip !== tip ||
+      (source.desired?.revision !== tip && !source.isTipRejected)
+    )
+      return;
+    const isHolding = status.objects.some(({ action }) => action === "hold");
+    const state = `${isHolding} ${status.suspended !== undefined}`;
+    const due = this.#findDue(pulls, `${tip} ${state}`, hasFinished);
+    if (due.length === 0) return;
+    // A pull request may be based on a commit that the stack has not fetched yet.
+    if ((await this.#source.findTip()) !== tip && !errors.has("source"))
+      return source.fetches.fire();
+    const planner = new PreviewPlanner(this.#stack, this.#ports, this.#source);
+    for (const pull of due) {
+      await this.#yieldToSync(signal);
+      if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
+      const isRefresh = this.#handled.get(pull.number)?.head === pull.headCommit;
+      await this.#handle(pull, { planner, tip, state });
+      // A new push does not queue behind the refreshes that a merge causes.
+      if (isRefresh && this.#isRequested) return;
+    }
+  }
+
+  /** Existing previews are not refreshed in the middle of a rollout. */
+  #findDue(
+    pulls: readonly OpenPullRequest[],
+    against: string,
+    hasFinished: boolean,
+  ): readonly OpenPullRequest[] {
+    const nowMs = this.#stack.setup.ports.clock.now();
+    const pushed: OpenPullRequest[] = [];
+    const outdated: OpenPullRequest[] = [];
+    for (const pull of pulls) {
+      const known = this.#handled.get(pull.number);
+      if (known?.head !== pull.headCommit) pushed.push(pull);
+      else if (
+        (known.retry?.atMs ?? Infinity) <= nowMs ||
+        (hasFinished && known.against !== `${against} ${pull.mergeBase}`)
+      )
+        outdated.push(pull);
+    }
+    return [...pushed, ...outdated];
+  }
+
+  async #yieldToSync(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#stack.setup.ports;
+    const untilMs = clock.now() + YIELD_MS_MAX;
+    while (!this.#stack.isIdle && !signal.aborted && clock.now() < untilMs)
+      await pause(clock, POLL_MS, signal);
+  }
+
+  /** No error in one pull request, not even an internal one, stops the others or the sync. */
+  async #handle(pull: OpenPullRequest, round: Round): Promise<void> {
+    const fingerprint = await this.#update(pull, round).catch((error: unknown) => {
+      if (error instanceof ForgeError && error.code === "rate-limited") throw error;
+      this.#warn(`cannot preview pull request ${pull.number}`, error);
+      return undefined;
+    });
+    const waitMs = Math.min(
+      2 * (this.#handled.get(pull.number)?.retry?.waitMs ?? RETRY_MS / 2),
+      RETRY_MS_MAX,
+    );
+    this.#handled.set(pull.number, {
+      head: pull.headCommit,
+      against: `${round.tip} ${round.state} ${pull.mergeBase}`,
+      ...(fingerprint === undefined
+        ? { retry: { atMs: this.#stack.setup.ports.clock.now() + waitMs, waitMs } }
+        : { fingerprint }),
+    });
+  }
+
+  /** @returns a digest of all that the preview depends on, unless it has to be tried again. */
+  async #update(
+    pull: OpenPullRequest,
+    { planner, tip, state }: Round,
+  ): Promise<string | undefined> {
+    const { config, ports, version } = this.#stack.setup;
+    const { previews } = this.#ports.forge;
+    const { number, headCommit: head } = pull;
+    const mergeBase = await previews.findMergeBase(pull, tip);
+    // Nothing is left to merge; the forge is about to close it.
+    if (mergeBase === head) return "";
+    const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
+    const inputs = await planner.identify(merge);
+    const settings = [config.mode, config.modes, config.prune, config.gates, config.ignore];
+    const fingerprint = ports
+      .digest(JSON.stringify([head, inputs && [inputs, state, version, settings]]))
+      .slice(0, 32);
+    if (this.#handled.get(number)?.fingerprint === fingerprint) return fingerprint;
+    // The comment carries the fingerprint across restarts and to the next leader.
+    const prefix = `<!-- ${this.#context} `;
+    const comment = await previews.findComment(number, prefix);
+    if (comment?.body.startsWith(prefix + fingerprint) === true) return fingerprint;
+    if (inputs !== undefined)
+      ports.log.info("rendering a pull request preview", {
+        stack: config.name,
+        pullRequest: number,
+        commit: head,
+      });
+    const { review, isTransient = false } =
+      inputs === undefined ? { review: undefined } : await planner.preview(merge);
+    if (!this.#stack.elector.isLeader) return undefined;
+    if ((review ?? comment) !== undefined) {
+      await this.#post(pull, review ?? reviewPlan(emptyStatus("")), {
+        comment,
+        marker: `${prefix}${isTransient ? "retry" : fingerprint} -->`,
+      });
+    }
+    return isTransient ? undefined : fingerprint;
+  }
+
+  /** The comment goes last, because its marker says that all is done. */
+  async #post(
+    { number, headCommit, branch, url }: OpenPullRequest,
+    review: Review,
+    { comment, marker }: { readonly comment: ForgeComment | undefined; readonly marker: string },
+  ): Promise<void> {
+    const { clusterName, config } = this.#stack.setup;
+    const { forge } = this.#ports;
+    const state = review.failures.length > 0 ? "failure" : "success";
+    const description = summarizeReview(review).slice(0, forge.limits.description);
+    const posted = await forge.findCommitStatus(headCommit, this.#context);
+    if (posted?.state !== state || posted.description !== description) {
+      await forge.setCommitStatus(headCommit, {
+        context: this.#context,
+        state,
+        description,
+        branch,
+        url,
+      });
+    }
+    const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
+    const body = `${marker}\n${renderReview(title, review)}\n<sub>Commit ${shortCommit(headCommit)}, as if merged. Nothing was applied.</sub>`;
+    if (comment === undefined) return forge.comment(number, body);
+    if (comment.body === body) return;
+    try {
+      await forge.previews.editComment(number, { id: comment.id, body });
+    } catch (error) {
+      // The comment was deleted meanwhile, or is someone's copy of ours.
+      if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code))
+        throw error;
+      await forge.comment(number, body);
+    }
+  }
+
+  #warn(what: string, error: unknown): void {
+    const { config, ports } = this.#stack.setup;
+    // The forge adapter names the settings of drift pull requests.
+    const section = config.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
+    if (error instanceof AgentError)
+      ports.log.warn(`${what}: ${error.message.replaceAll("reports.pullRequest", section)}`, {
+        stack: config.name,
+        code: error.code,
+      });
+    else
+      ports.log.error(
+        `${what}: internal error; please report it: ${error instanceof Error ? error.stack : String(error)}`,
+        { stack: config.name },
+      );
+  }
+}
+
+interface Round {
+  readonly planner: PreviewPlanner;
+  readonly tip: string;
+  /** What else about the stack changes a preview. */
+  readonly state: string;
+}

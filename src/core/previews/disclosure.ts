@@ -1,0 +1,149 @@
+import { countText } from "../base/text.ts";
+import { diffFields } from "../diff/fields.ts";
+import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
+import { type ObjectStatus, type StackStatus } from "../documents/status-document.ts";
+import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
+import { SecretValues } from "../inputs/secret-values.ts";
+import { markdownCode } from "../messages/markdown.ts";
+import { isJsonEqual, type JsonObject } from "../object/json.ts";
+import { podTemplateOf } from "../object/live-object.ts";
+import { type Look } from "../plan/model/look.ts";
+import { replacesPods } from "../plan/result/pod-replacement.ts";
+import { indexStatuses } from "../status/object-statuses.ts";
+import { Comparison, stableBody } from "./comparison.ts";
+
+const WITHHELD =
+  "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
+
+/** Their messages are made of names and of Git's own text. */
+const PUBLIC_CODES: ReadonlySet<string> = new Set([
+  "refused-component",
+  "prune-limit",
+  "Deadlock",
+  "TargetNotFound",
+  "NotServed",
+]);
+
+const NAMES_MAX = 5;
+
+interface Findings {
+  /** The plan of the merge, with diffs. */
+  readonly planned: StackStatus;
+  readonly look: Pick<Look, "sightings" | "members">;
+  /** The status of the running stack. */
+  readonly current: StackStatus;
+  readonly comparison: Comparison;
+  readonly placeholders: SecretValues;
+}
+
+/**
+ * The part of a plan that a pull request causes, and that its readers may see. Nothing is masked by comparing it with real
+ * secrets: the author could use that to test guesses.
+ */
+export function reviewPullRequest(findings: Findings): Review {
+  const { planned, current, comparison, look } = findings;
+  const { changed } = comparison;
+  const live = new Map<string, JsonObject>();
+  const outside = new Set<string>();
+  for (const [key, seen] of look.sightings) {
+    if (seen.kind !== "present") continue;
+    live.set(key, seen.object);
+    if (!look.members.has(key)) outside.add(key);
+  }
+  function isPrivate(id: string): boolean {
+    return (
+      outside.has(id) || comparison.holdsSecrets(id) || isSensitive(appliedDigestOf(live.get(id)))
+    );
+  }
+  const objects = planned.objects.map((each) => ({
+    ...each,
+    // The version in Git is public, unless it comes from an untouched manifest with secrets.
+    blockers: each.blockers.map(({ note: _, ...blocker }) =>
+      isPrivate(blocker.to) && blocker.reason !== "NotServed" ? { ...blocker, have: "" } : blocker,
+    ),
+  }));
+  const review = reviewPlan({ ...planned, objects });
+  const { failures, notes } = sortFailures(review, findings, isPrivate);
+  const before = indexStatuses(current.objects);
+  const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
+  return {
+    ...review,
+    changes: objects
+      .filter(({ id, action }) =>
+        changed.has(id)
+          ? action !== "keep" || isPrivate(id)
+          : action === "restart" && before.get(id)?.action !== "restart",
+      )
+      .map((each) =>
+        isPrivate(each.id) || each.diff?.source !== "server"
+          ? withGitDiff(each, live.get(each.id), findings)
+          : each,
+      ),
+    orphans: [...changed]
+      .filter((id) => !comparison.after.has(id))
+      .flatMap(
+        (id) =>
+          orphans.get(id) ??
+          (comparison.hasPlaceholders(id) ? { id, action: "prune", reason: "" } : []),
+      ),
+    failures,
+    notes: [...review.notes, ...notes],
+  };
+}
+
+/** Drops what fails without the pull request too, and what a placeholder may have caused. */
+function sortFailures(
+  review: Review,
+  { current, comparison, placeholders }: Findings,
+  isPrivate: (id: string) => boolean,
+): Pick<Review, "failures" | "notes"> {
+  const known = new Set(reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`));
+  const failures: Failure[] = [];
+  const unverified: string[] = [];
+  for (const { where, code, message } of review.failures) {
+    const isChanged = comparison.changed.has(where);
+    if (!isChanged && known.has(`${where} ${code}`)) continue;
+    if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
+      if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
+      continue;
+    }
+    const isPublic = PUBLIC_CODES.has(code) || !isPrivate(where);
+    failures.push({
+      where,
+      code,
+      message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD}`,
+    });
+  }
+  const note = `**Not verified:** the server rejected ${countText(unverified.length, "object")} with placeholders for secrets, which may be the cause: ${unverified.slice(0, NAMES_MAX).join(", ")}.`;
+  return { failures, notes: unverified.length === 0 ? [] : [note] };
+}
+
+/** Replaces a diff with one that holds only what is in Git. */
+function withGitDiff(
+  { diff: _, restartsPods, ...object }: ObjectStatus,
+  live: JsonObject | undefined,
+  { comparison, placeholders }: Findings,
+): ObjectStatus {
+  const [old, manifest] = [comparison.before.get(object.id), comparison.after.get(object.id)];
+  if (manifest === undefined) return object;
+  const [before, after] = [old && stableBody(old), stableBody(manifest)];
+  const { id } = manifest;
+  const fields = diffFields(before, after, {
+    id,
+    served: [live],
+    isSensitive: false,
+    mask: (text) => placeholders.mask(text),
+  });
+  const isNew =
+    live === undefined && (before === undefined || !comparison.hasPlaceholders(object.id));
+  const changesPods =
+    live !== undefined &&
+    before !== undefined &&
+    !isJsonEqual(podTemplateOf(before), podTemplateOf(after)) &&
+    replacesPods(id, { live, intent: after, takenBack: [] }) === true;
+  return {
+    ...object,
+    diff: { source: "git", fields, ...(isNew ? { isNew } : {}) },
+    restartsPods: changesPods || (restartsPods === true && !comparison.hasPlaceholders(object.id)),
+  };
+}

@@ -1,0 +1,100 @@
+import { expect, onTestFinished, test } from "vitest";
+import { openForge } from "../../../src/adapters/forge/connection.ts";
+import { GITHUB } from "../../support/forge/play-github.ts";
+import { GITLAB } from "../../support/forge/play-gitlab.ts";
+import { startPlayedForge } from "../../support/forge/played-forge.ts";
+
+const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
+
+function pull(number: number, repo: object | null, base = "main") {
+  return {
+    number,
+    html_url: "page",
+    head: { ref: "bump", sha: HEAD, repo },
+    base: { ref: base, repo: { id: 1 } },
+  };
+}
+
+function mergeRequest(iid: number, project: number) {
+  return {
+    iid,
+    web_url: "page",
+    sha: HEAD,
+    source_branch: "bump",
+    target_branch: "main",
+    source_project_id: project,
+    target_project_id: 1,
+  };
+}
+
+function comments(key: string) {
+  return [
+    { id: 11, body: "marker ours", [key]: { id: 5, type: "Bot" } },
+    { id: 12, body: "marker copied", [key]: { id: 6, type: "User" } },
+    { id: 13, body: "> marker quoted", [key]: { id: 5, type: "Bot" } },
+  ];
+}
+
+const AT_GITHUB = {
+  "GET /repos/a/b/pulls": [
+    pull(1, { id: 1 }),
+    pull(2, { id: 2 }),
+    pull(3, null),
+    pull(4, { id: 1 }, "other"),
+  ],
+  [`GET /repos/a/b/compare/${TIP}...${HEAD}`]: { merge_base_commit: { sha: BASE } },
+  "GET /repos/a/b/issues/1/comments": comments("user"),
+  "PATCH /repos/a/b/issues/comments/11": {},
+};
+const AT_GITLAB = {
+  "GET /projects/a%2Fb/merge_requests": [mergeRequest(1, 1), mergeRequest(2, 2)],
+  "GET /projects/a%2Fb/repository/merge_base": { id: BASE },
+  "GET /projects/a%2Fb/merge_requests/1/notes": comments("author"),
+  "PUT /projects/a%2Fb/merge_requests/1/notes/11": {},
+};
+const USER = { "GET /user": { id: 5 } };
+
+test.each([
+  {
+    name: "GitHub",
+    forge: "github",
+    dialect: GITHUB,
+    routes: { ...AT_GITHUB, ...USER },
+    sent: "/merge",
+  },
+  { name: "GitHub as an app", forge: "github", dialect: GITHUB, routes: AT_GITHUB, sent: "/merge" },
+  {
+    name: "GitLab",
+    forge: "gitlab",
+    dialect: GITLAB,
+    routes: { ...AT_GITLAB, ...USER },
+    sent: "\\/merge",
+  },
+])(
+  "$name: forks are skipped, and only our own comment is edited",
+  async ({ forge, dialect, routes, sent }) => {
+    const bodies: unknown[] = [];
+    function answer({ method, path, body }) {
+      if (method !== "GET") bodies.push(body);
+      const json = routes[`${method} ${path}`];
+      return json === undefined
+        ? { status: 403, json: { message: "Forbidden" } }
+        : { status: 200, json };
+    }
+    const server = await startPlayedForge({ ...dialect, answer }, "token");
+    const port = openForge(
+      { forge, api: server.api, caFile: server.caFile, repository: "a/b" },
+      { configFolder: "/", token: "token" },
+    );
+    onTestFinished(async () => {
+      await port.close();
+      await server.close();
+    });
+    const open = await port.previews.listOpen("main");
+    expect(open).toEqual([{ number: 1, url: "page", branch: "bump", headCommit: HEAD }]);
+    expect(await port.previews.findMergeBase(open[0], TIP)).toBe(BASE);
+    expect(await port.previews.findComment(1, "marker")).toEqual({ id: 11, body: "marker ours" });
+    await port.previews.editComment(1, { id: 11, body: "/merge" });
+    expect(bodies).toEqual([{ body: sent }]);
+  },
+);

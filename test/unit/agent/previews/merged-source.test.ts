@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { mergeSource } from "../../../../src/agent/previews/merged-source.ts";
+
+/** One file in three commits. Its text is its blob id, with commas for line breaks; `-` is a missing file. */
+async function merged(mergeBase: string, tip: string, head: string): Promise<string> {
+  const texts = { mergeBase, tip, head };
+  const repository = {
+    readRepositoryTree: async (commit) =>
+      texts[commit] === "-" ? [] : [{ path: "a.yaml", kind: "file", oid: texts[commit] }],
+    readText: async (blob) => blob.replaceAll(",", "\n"),
+  };
+  const source = (
+    await mergeSource(repository, { mergeBase: "mergeBase", tip: "tip", head: "head" })
+  )(".");
+  const [entry] = await source.readRepositoryTree("head");
+  return entry === undefined
+    ? "-"
+    : source.readText(entry.oid).then(
+        (text) => text.replaceAll("\n", ","),
+        ({ code }) => code,
+      );
+}
+
+test.each([
+  ["a", "b", "a", "b"],
+  ["a", "a", "b", "b"],
+  ["a", "b", "b", "b"],
+  ["-", "a", "-", "a"],
+  ["a", "-", "a", "-"],
+  ["a", "a", "-", "-"],
+  ["s,a,b,c,e", "s,A,b,c,e", "s,a,b,C,D,e", "s,A,b,C,D,e"],
+  ["a", "b", "c", "unsupported"],
+  ["a", "-", "b", "unsupported"],
+  ["-", "a", "b", "unsupported"],
+])("base %s, tip %s and head %s give %s", async (base, tip, head, expected) => {
+  expect(await merged(base, tip, head)).toBe(expected);
+});

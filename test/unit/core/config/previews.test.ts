@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
+
+const source = { url: "https://github.com/team/shop.git", tokenEnv: "GIT" };
+
+function parse(stack: object) {
+  const parsed = parseConfig(
+    JSON.stringify({
+      cluster: { name: "a", connect: "kubeconfig" },
+      stacks: [{ name: "shop", source, previews: { enabled: true }, ...stack }],
+    }),
+    "a.yaml",
+  );
+  return parsed.ok ? parsed.value.config.stacks[0] : parsed.problems.map(({ what }) => what).join();
+}
+
+test("previews infer their forge, and do not turn on drift pull requests", () => {
+  expect(parse({})).toMatchObject({
+    previews: { forge: "github", repository: "team/shop", tokenEnv: "GIT" },
+    reports: { pullRequest: undefined },
+  });
+  expect(parse({ reports: { pullRequest: { tokenEnv: "API" } } })).toMatchObject({
+    previews: { tokenEnv: "API" },
+  });
+  expect(parse({ previews: { enabled: false } })).toMatchObject({ previews: undefined });
+});
+
+test.each([
+  [{ source: { url: "./repository" } }, "previews requires a repository on a forge"],
+  [{ source: { url: source.url } }, "previews has no token"],
+  [{ source: { ...source, url: "https://git.example/a/b" } }, "previews.forge is missing"],
+  [{ source: { ...source, tag: "v1" } }, "previews needs a source that follows a branch"],
+  [
+    { previews: { enabled: true, forge: "gitea" }, reports: { pullRequest: {} } },
+    "previews.forge cannot be combined",
+  ],
+])("%j is rejected", (stack, what) => {
+  expect(parse(stack)).toContain(what);
+});
