@@ -3,6 +3,7 @@ import { join, resolve, sep } from "node:path";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
+import { FolderSource } from "./folder-source.ts";
 import { findFolder, typedPath } from "./paths.ts";
 
 /**
@@ -46,6 +47,7 @@ function openWorkTree(root: string, folder: string): WorkTreePort {
   return {
     folder,
     read: async (path) => readOwn(root, path),
+    openSource: (stackPath) => new FolderSource(root, stackPath),
     write: async (path, text) => {
       const target = join(root, path);
       const { mode } = await stat(target);

@@ -1,6 +1,11 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Adoption } from "../../core/adopt/adoption.ts";
+import { type LocatedDrift, sortDrifts } from "../../core/adopt/eligibility.ts";
+import { joinAdoptions } from "../../core/adopt/plan.ts";
+import { takeFitting } from "../../core/base/encoding.ts";
 import { SourceError } from "../../core/base/errors.ts";
 import { groupBy } from "../../core/base/group-by.ts";
+import { compareText } from "../../core/base/text.ts";
 import type { PullRequestStatus } from "../../core/documents/status-document.ts";
 import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
 import { objectKey } from "../../core/object/object-id.ts";
@@ -12,9 +17,12 @@ import {
   type OfferedDrift,
 } from "../../core/offer/offer.ts";
 import { type NewestAdoption, planNewest } from "../../core/offer/pull-request.ts";
-import { findOfferRoom, takeOfferRoom } from "../../core/offer/storage.ts";
+import { findOfferRoom, offeredText, takeOfferRoom } from "../../core/offer/storage.ts";
 import { dropOffers } from "../../core/offer/tracking.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
+import { adoptBuilt } from "../adopt/built-adoption.ts";
+import { readEditable } from "../adopt/draft.ts";
+import { privateValuesOf } from "../adopt/private-values.ts";
 import type { PublishContext } from "./context.ts";
 import type { ReportPublisher } from "./reports.ts";
 
@@ -30,6 +38,12 @@ export interface Proposal {
   dueAtMs: number;
   /** Number and state of the newest pull request. A difference means that a person acted. */
   newest: string;
+  /** The last edits of overlays and values files, so that polling the forge starts no render. */
+  built?: {
+    readonly desired: Desired;
+    readonly drifts: readonly LocatedDrift<OfferedDrift>[];
+    readonly adoption: Adoption<OfferedDrift>;
+  };
 }
 
 export interface ProposalContext
@@ -87,16 +101,22 @@ export async function planOffer(context: ProposalContext): Promise<PlannedOffer 
  */
 async function planFiles(
   context: ProposalContext,
-  { manifests, revision }: Desired,
+  desired: Desired,
   drifts: readonly OfferedDrift[],
 ): Promise<NewestAdoption> {
+  const { manifests, revision } = desired;
   const read = openManifestFiles(context, revision);
   const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
   const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
   const inFile = groupBy(named, ({ place }) => place.file);
-  const fileOf = new Map(named.map(({ id, place }) => [objectKey(id), place.file]));
-  const byFile = groupBy(drifts.toReversed(), ({ id }) => fileOf.get(objectKey(id)) ?? "");
-  const parts: Adoption<OfferedDrift>[] = [];
+  const hidden = privateValuesOf(context.source);
+  const includesRights = context.setup.rules.offersRights;
+  const { plain, built, refused } = sortDrifts(drifts, named, {
+    includesRights,
+    findPrivate: (drift) => drift.withheld ?? hidden.find(drift),
+  });
+  const byFile = groupBy(plain.toReversed(), ({ file }) => file);
+  const parts: Partial<Adoption<OfferedDrift>>[] = [{ refused }];
   const budget = { left: READ_MAX };
   let room = findOfferRoom(context.proposal.book);
   let later = 0;
@@ -105,15 +125,15 @@ async function planFiles(
       later += newest.length;
       continue;
     }
-    const text = inFile.has(file) ? await read(file) : undefined;
+    const text = await read(file);
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.left -= text?.length ?? 0;
     const part = planNewest(
       {
         manifests: inFile.get(file) ?? [],
         files,
-        drifts: newest.toReversed(),
-        includesRights: context.setup.rules.offersRights,
+        drifts: newest.map(({ drift }) => drift).toReversed(),
+        includesRights,
         budget,
       },
       room,
@@ -125,23 +145,42 @@ async function planFiles(
     later += part.later;
     parts.push(part.adoption);
   }
-  return { adoption: joined(parts, drifts), later };
+  const fitting = takeFitting(built.toReversed().slice(0, room.offers), room.bytes, ({ drift }) =>
+    offeredText(drift),
+  );
+  parts.push(await planBuilt(context, desired, fitting));
+  return { adoption: joinAdoptions(parts, drifts), later: later + built.length - fitting.length };
 }
 
-/** In the order of the drifts. */
-function joined(
-  parts: readonly Adoption<OfferedDrift>[],
-  drifts: readonly OfferedDrift[],
-): Adoption<OfferedDrift> {
-  const place = new Map(drifts.map((drift, index) => [drift, index]));
-  function inOrder<Each extends { readonly drift: OfferedDrift }>(all: readonly Each[]): Each[] {
-    return all.toSorted((a, b) => (place.get(a.drift) ?? 0) - (place.get(b.drift) ?? 0));
+async function planBuilt(
+  { proposal, setup, source, elector }: ProposalContext,
+  desired: Desired,
+  unsorted: readonly LocatedDrift<OfferedDrift>[],
+): Promise<Adoption<OfferedDrift>> {
+  const drifts = unsorted.toSorted((a, b) => compareText(identityOf(a.drift), identityOf(b.drift)));
+  const known = proposal.built;
+  if (known?.desired === desired && isDeepStrictEqual(known.drifts, drifts)) {
+    // Callers look drifts up by reference, and the book may have replaced them with equal ones.
+    const current = new Map(known.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
+    const { files, edited, refused } = known.adoption;
+    return {
+      files,
+      edited: edited.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
+      refused: refused.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
+    };
   }
-  return {
-    files: new Map(parts.flatMap(({ files }) => [...files])),
-    edited: inOrder(parts.flatMap(({ edited }) => edited)),
-    refused: inOrder(parts.flatMap(({ refused }) => refused)),
-  };
+  const adoption = await adoptBuilt({
+    setup,
+    drifts,
+    inputs: source.inputs.applied,
+    source: setup.ports.source,
+    revision: desired.revision,
+    isCancelled: () => !elector.isLeader,
+  });
+  if (drifts.length > 0 && !elector.isLeader)
+    throw new SourceError("lost-race", "another process now holds the stack's Lease");
+  if (!adoption.hadOutage) proposal.built = { desired, drifts, adoption };
+  return adoption;
 }
 
 /** Reads the text of a file of a commit; `undefined` where none is, at a link, and for what is too large. @throws {SourceError} */
@@ -154,20 +193,8 @@ function openManifestFiles(
   return async (path) => {
     entries ??= source.readTree(revision);
     const found = (await entries).find((entry) => entry.path === path);
-    return found?.kind === "file" ? await readText(context, found.oid) : undefined;
+    return found?.kind === "file" ? await readEditable(source, found.oid) : undefined;
   };
-}
-
-/** Only UTF-8 files of up to 4 MiB are edited. */
-async function readText({ setup }: ProposalContext, oid: string): Promise<string | undefined> {
-  try {
-    return await setup.ports.source.readText(oid);
-  } catch (error) {
-    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code)) {
-      return undefined;
-    }
-    throw error;
-  }
 }
 
 /** What a pull request rests on. */

@@ -3,7 +3,12 @@ import type { PullRequestStatus } from "../../core/documents/status-document.ts"
 import { identityOf, type Offer, type OfferedDrift, OPENING } from "../../core/offer/offer.ts";
 import { type RenderedOffer, renderOffer } from "../../core/offer/pull-request.ts";
 import { renderOffers } from "../../core/offer/storage.ts";
-import { answerOffers, enterPullRequest, nameOpened } from "../../core/offer/tracking.ts";
+import {
+  answerOffers,
+  enterPullRequest,
+  markReported,
+  nameOpened,
+} from "../../core/offer/tracking.ts";
 import { reportPaths } from "../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
@@ -87,8 +92,23 @@ function showPullRequest(proposal: Proposal, shown: PullRequestStatus): void {
 
 async function tellForge(making: OfferMaking, planned: PlannedOffer): Promise<OfferOutcome> {
   const { context, offers, seen } = making;
-  if (planned.adoption.edited.length > 0) return await offerEdit(making, planned);
+  const reported = reportedBy(planned);
+  const open = seen?.state === "open" ? seen.number : undefined;
+  const hasReport = context.proposal.book.some(
+    ({ drift, reportedIn }) =>
+      (reportedIn === undefined || reportedIn === open) && reported.has(identityOf(drift)),
+  );
+  if (planned.adoption.edited.length > 0 || hasReport) return await offerEdit(making, planned);
   return await endOffer(context, offers.forge, seen);
+}
+
+/** The drifts without an edit. A removed field that Git does not set either is not worth a pull request. */
+function reportedBy({ adoption }: PlannedOffer): ReadonlySet<string> {
+  return new Set(
+    adoption.refused
+      .filter(({ reason }) => reason !== "not-in-file")
+      .map(({ drift }) => identityOf(drift)),
+  );
 }
 
 async function endOffer(
@@ -148,6 +168,7 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
   }
   const { made, isChanged } = await showEdit(making, rendered);
   proposal.book = enterPullRequest(proposal.book, made.number, offered);
+  proposal.book = markReported(proposal.book, made.number, reportedBy(planned));
   const { number, url } = made;
   proposal.newest = `${number} open`;
   showPullRequest(proposal, { number, url, offered: offered.size });
@@ -214,7 +235,15 @@ async function render(
   const { path, branch } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   const page = await forge.findFilePage({ branch, path: markdown });
-  const offers = new Map(proposal.book.map((each): [OfferedDrift, Offer] => [each.drift, each]));
+  const book = new Map(
+    proposal.book.map((each): [string, Offer] => [identityOf(each.drift), each]),
+  );
+  // Passes replace the entries of the book while edits are rendered.
+  const offers = new Map<OfferedDrift, Offer>();
+  for (const { drift } of adoption.edited) {
+    const offer = book.get(identityOf(drift));
+    if (offer !== undefined) offers.set(drift, offer);
+  }
   return renderOffer({
     stack: config.name,
     cluster: clusterName,

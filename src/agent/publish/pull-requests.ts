@@ -1,7 +1,9 @@
 import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
+import { withholdValues } from "../../core/offer/eligibility.ts";
 import { NO_NOTES } from "../../core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
+import { privateValuesOf } from "../adopt/private-values.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 import { isTold, type Proposal, type ProposalContext } from "./edits.ts";
@@ -66,12 +68,14 @@ export class PullRequestPublisher {
     this.#needsRead = true;
   }
 
-  publish(found: Omit<OfferLook, "nowMs">): void {
+  publish({ found, judged }: Omit<OfferLook, "nowMs">): void {
     const { offerRules, ports } = this.#context.setup;
     if (ports.offers === undefined) return;
+    const hidden = privateValuesOf(this.#context.source);
+    const shown = found.map((each) => withholdValues(each, hidden.find(each.drift)));
     this.#proposal.book = noteOffers(
       this.#proposal.book,
-      { ...found, nowMs: this.#now() },
+      { found: shown, judged, nowMs: this.#now() },
       offerRules,
     );
     if (isTold(this.#update)) return;

@@ -5,6 +5,7 @@ import type { Graph } from "../../core/graph/model/edge.ts";
 import { parseReport } from "../../core/report/json-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
+import { privateValuesOf } from "../adopt/private-values.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
@@ -170,16 +171,17 @@ export class ReportPublisher {
 
   #decide(drifts?: readonly DriftStatus[]): ReportDecision {
     const { elector, setup, source, status } = this.#context;
+    const hidden = privateValuesOf(source);
     return planReport({
       place: this.#place,
       previous: this.#branch?.report,
-      drifts,
+      drifts: drifts?.map((drift) => hidden.hideInDrift(drift)),
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
       // A pass that lost the Lease reports at once, because the new leader cannot know what it reverted.
       everyMs: this.#isFlushing || !elector.isLeader ? 0 : setup.config.reports.everyMs,
-      status,
+      status: hidden.hideInBlockers(status),
       graph: source.desired?.graph ?? EMPTY_GRAPH,
     });
   }

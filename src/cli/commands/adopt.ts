@@ -1,5 +1,11 @@
+import { adoptBuilt } from "../../agent/adopt/built-adoption.ts";
+import { privateValuesOf } from "../../agent/adopt/private-values.ts";
 import { type Adoptable, findAdoptable } from "../../agent/operations/preview.ts";
-import { planAdoption } from "../../core/adopt/plan.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { Adoption } from "../../core/adopt/adoption.ts";
+import { type LocatedDrift, sortDrifts } from "../../core/adopt/eligibility.ts";
+import { joinAdoptions, planAdoption } from "../../core/adopt/plan.ts";
+import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import type { AdoptionDocument, StackAdoption } from "../../core/documents/adoption-document.ts";
@@ -11,7 +17,7 @@ import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { Command } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withAllStacks } from "../context/stacks.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderJson } from "../output/json.ts";
@@ -37,11 +43,14 @@ export async function adoptDrift(
   if (problems.length > 0) return showProblems(command, problems, outside);
   const tree = await outside.openWorkTree(loaded.stacks, command.folder);
   if (!tree.ok) return showProblems(command, tree.problems, outside);
-  const found = await withStacks(loaded, outside, async ({ stack }) => findAdoptable(stack));
-  const stacks: StackAdoption[] = [];
-  for (const each of found) {
-    stacks.push(await adopt(each, command, tree.value));
-  }
+  const stacks = await withAllStacks(loaded, outside, async (opened) => {
+    const found = await Promise.all(
+      opened.map(async ({ stack }) => ({ stack, ...(await findAdoptable(stack)) })),
+    );
+    const adopted: StackAdoption[] = [];
+    for (const each of found) adopted.push(await adopt(each, command, tree.value));
+    return adopted;
+  });
   const document: AdoptionDocument = {
     dryRun: command.isDryRun,
     folder: tree.value.folder,
@@ -61,19 +70,53 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
 }
 
 async function adopt(
-  { status, manifests, drifts }: Adoptable,
+  { stack, status, manifests, drifts }: Adoptable & { readonly stack: Reconciler },
   { ids, isDryRun, includesRights }: Adopting,
   tree: WorkTreePort,
 ): Promise<StackAdoption> {
   const chosen = drifts.filter(({ id }) => isMeant(id, ids));
-  const keys = new Set(chosen.map(({ id }) => objectKey(id)));
-  const named = manifests.filter(({ id }) => keys.has(objectKey(id)));
-  const files = await readFiles(new Set(named.map(({ place }) => place.file)), tree);
-  const adoption = planAdoption({ manifests: named, files, drifts: chosen, includesRights });
+  const hidden = privateValuesOf(stack.source);
+  const { plain, built, refused } = sortDrifts(chosen, manifests, {
+    includesRights,
+    findPrivate: (drift) => hidden.find(drift),
+  });
+  const ofBuilds = await adoptInBuilds(stack, built, tree);
+  const files = await readFiles(
+    new Set([...plain.map(({ file }) => file), ...(ofBuilds.files?.keys() ?? [])]),
+    tree,
+  );
+  const ofPlain = planAdoption({
+    manifests,
+    files,
+    drifts: plain.map(({ drift }) => drift),
+    includesRights,
+  });
+  const adoption = joinAdoptions([ofPlain, ofBuilds, { refused }], chosen);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await tree.write(path, text);
   }
   return describeAdoption(adoption, { status, files });
+}
+
+/** Renders the working tree, so that uncommitted changes are kept and count in the proof. */
+async function adoptInBuilds(
+  { setup, source: { inputs } }: Reconciler,
+  drifts: readonly LocatedDrift<Drift>[],
+  tree: WorkTreePort,
+): Promise<Partial<Adoption<Drift>>> {
+  const source = tree.openSource(setup.config.source.path);
+  try {
+    return await adoptBuilt({
+      setup,
+      inputs: inputs.applied,
+      source,
+      revision: await source.findTip(),
+      drifts,
+    });
+  } catch (error) {
+    if (!(error instanceof SourceError) || error.code !== "not-found") throw error;
+    return { refused: drifts.map((each) => ({ ...each, reason: "no-file" })) };
+  }
 }
 
 /** Without a namespace an id means every object of that kind and name. */

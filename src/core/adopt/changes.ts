@@ -91,7 +91,7 @@ function changeBelow({ value, left }: FollowedPath, place: Place): TextChange | 
 }
 
 /** The maps and lists that a path goes through, around a value at its end. */
-function nest(path: FieldPath, live: Json): Json | undefined {
+export function nest(path: FieldPath, live: Json): Json | undefined {
   const [element, ...rest] = path;
   if (element === undefined) return live;
   const inner = nest(rest, live);

@@ -1,9 +1,11 @@
 import type { Drift } from "../drift/drift.ts";
 import { KUSTOMIZATION_FILE } from "../manifest/files/selection.ts";
 import type { Manifest } from "../manifest/manifest.ts";
+import type { Step } from "../object/json.ts";
 import { canonicalText, isJsonEqual, isJsonList, isJsonObject, type Json } from "../object/json.ts";
+import { objectKey } from "../object/object-id.ts";
 import type { FieldPath } from "../ownership/fields/path.ts";
-import type { AdoptableDrift, UnadoptedReason } from "./adoption.ts";
+import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, namesControlKey, parsePath } from "./paths.ts";
 
 /** Characters of a live value as JSON. */
@@ -34,8 +36,69 @@ export function findUnadoptable(
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
-  if (KUSTOMIZATION_FILE.test(manifest.place.file)) return "kustomize";
+  if (isBuilt(manifest)) return findComputed(manifest, drift.path);
   return manifest.rendering === undefined ? undefined : "rendered";
+}
+
+/** Whether kustomize or Helm produced a manifest. */
+export function isBuilt({ place, rendering }: Manifest): boolean {
+  return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
+}
+
+/** Whether a field is, holds or lies in one that is substituted or generated. */
+export function findComputed(
+  { body, rendering }: Manifest,
+  pointer: string,
+): "rendered" | "generated" | undefined {
+  if (rendering === undefined) return undefined;
+  const { steps, left } = followPath(body, parsePath(pointer) ?? []);
+  function overlaps(field: readonly Step[]): boolean {
+    return field.every((step, depth) =>
+      depth < steps.length ? step === steps[depth] : left.length === 0,
+    );
+  }
+  if (rendering.substituted?.some(overlaps) === true) return "rendered";
+  return rendering.generated.some(({ path }) => overlaps(path)) ? "generated" : undefined;
+}
+
+/** A drift with the file of its manifest: for a built object, the kustomization or template. */
+export interface LocatedDrift<D extends AdoptableDrift> {
+  readonly drift: D;
+  readonly file: string;
+}
+
+interface SortedDrifts<D extends AdoptableDrift> {
+  readonly plain: LocatedDrift<D>[];
+  readonly built: LocatedDrift<D>[];
+  readonly refused: UnadoptedDrift<D>[];
+}
+
+/** Sorts drifts by how they can be adopted. `findPrivate` says why a drift's values must stay out of Git. */
+export function sortDrifts<D extends AdoptableDrift>(
+  drifts: readonly D[],
+  manifests: readonly Manifest[],
+  {
+    includesRights,
+    findPrivate,
+  }: {
+    readonly includesRights: boolean;
+    readonly findPrivate: (drift: D) => UnadoptedReason | undefined;
+  },
+): SortedDrifts<D> {
+  const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
+  const sorted: SortedDrifts<D> = { plain: [], built: [], refused: [] };
+  for (const drift of drifts) {
+    const manifest = byKey.get(objectKey(drift.id));
+    if (manifest === undefined) {
+      sorted.refused.push({ drift, reason: "no-manifest" });
+      continue;
+    }
+    const { file, line } = manifest.place;
+    const reason = findUnadoptable(drift, { manifest, includesRights }) ?? findPrivate(drift);
+    if (reason === undefined) sorted[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
+    else sorted.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+  }
+  return sorted;
 }
 
 /** What is never adopted, wherever it is written. */

@@ -12,7 +12,7 @@ import type {
 } from "./adoption.ts";
 import type { Wish } from "./changes.ts";
 import { editParts, type ReadFile } from "./document-edits.ts";
-import { findUnadoptable } from "./eligibility.ts";
+import { findUnadoptable, isBuilt } from "./eligibility.ts";
 import { parsePath } from "./paths.ts";
 import { READING_MAX, type ReadingBudget } from "./reading-budget.ts";
 
@@ -52,6 +52,22 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   };
 }
 
+/** Joins adoptions that edit different files, in the order of the drifts. */
+export function joinAdoptions<D extends AdoptableDrift>(
+  parts: readonly Partial<Adoption<D>>[],
+  drifts: readonly D[],
+): Adoption<D> {
+  const place = new Map(drifts.map((drift, index) => [drift, index]));
+  function inOrder<Each extends { readonly drift: D }>(all: readonly Each[]): Each[] {
+    return all.toSorted((a, b) => (place.get(a.drift) ?? 0) - (place.get(b.drift) ?? 0));
+  }
+  return {
+    files: new Map(parts.flatMap(({ files }) => [...(files ?? [])])),
+    edited: inOrder(parts.flatMap(({ edited }) => edited ?? [])),
+    refused: inOrder(parts.flatMap(({ refused }) => refused ?? [])),
+  };
+}
+
 interface Asked<D extends AdoptableDrift> {
   readonly drift: D;
   readonly manifest: Manifest;
@@ -68,6 +84,8 @@ function askFor<D extends AdoptableDrift>(
   const reason = findUnadoptable(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return refuse({ drift, manifest }, reason);
+  // Their edits have to be proved by a render, which `adoptBuilt` does.
+  if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
   if (path === undefined) return refuse({ drift, manifest }, "unclear-path");
   const { live, desired } = drift;

@@ -44,7 +44,7 @@ export function markRendering(
     return {
       ...stable,
       body: withRestarts(stable.body, generated),
-      rendering: { generated, isSensitive },
+      rendering: { ...manifest.rendering, generated, isSensitive, isBuilt: file.isBuilt === true },
     };
   });
   return { ok: true, value: { ...first.value, manifests: marked } };

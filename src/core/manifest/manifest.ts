@@ -1,6 +1,6 @@
 import type { Problem } from "../base/problem.ts";
 import type { GeneratedField } from "../inputs/generated/generated-fields.ts";
-import type { JsonObject } from "../object/json.ts";
+import type { JsonObject, Step } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import type { Hook } from "./hook-annotations.ts";
 
@@ -29,6 +29,10 @@ interface Rendering {
   readonly generated: readonly GeneratedField[];
   /** It holds decrypted values or variables from Secrets. */
   readonly isSensitive: boolean;
+  /** The fields that variables were substituted into. */
+  readonly substituted?: readonly (readonly Step[])[];
+  /** A program produced it, so its file does not hold it as text. */
+  readonly isBuilt?: boolean;
 }
 
 /** One desired object and where it came from. */

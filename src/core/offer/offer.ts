@@ -1,17 +1,23 @@
+import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import type { Drift, DriftAction, LeavingMode } from "../drift/drift.ts";
 import { canonicalText } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 
-/** A drift that may be offered (`isOfferable`), and what was done about it in the pass that found it. */
+/** A drift that belongs in a pull request (`isReportable`), and what was done about it in the pass that found it. */
 export interface OfferableDrift {
   readonly drift: OfferedDrift;
   readonly action: DriftAction;
   /** The mode that left it as it is. */
   readonly mode?: LeavingMode;
+  readonly unadoptable?: Unadoptable;
 }
 
-/** What an offer knows of its drift. Real values: `isOfferable` let none in that may not be shown. */
-export type OfferedDrift = Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager">;
+/** What an offer knows of its drift. The values are the real ones, unless they are withheld. */
+export interface OfferedDrift
+  extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
+  /** Why its values were dropped. Such a drift is only reported, never adopted. */
+  readonly withheld?: UnadoptedReason;
+}
 
 /** A change that somebody made in the cluster and that people may take into Git by merging a pull request. */
 export interface Offer {
@@ -24,6 +30,8 @@ export interface Offer {
   readonly pullRequest: number;
   /** A person closed that pull request without merging it: it is not offered again before it changes. */
   readonly isDeclined: boolean;
+  /** The pull request that first listed it as having no edit. It opens no second one. */
+  readonly reportedIn?: number;
 }
 
 /** The forge has not said yet which number it has, or whether it is there. */

@@ -52,10 +52,13 @@ const ROWS: readonly number[] = [100, 25, 5, 0];
 export function renderOffer(offer: OfferToRender): RenderedOffer {
   const { stack, cluster, adoption } = offer;
   const count = adoption.edited.length;
-  const title = `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
-  const bodies = ROWS.map((rows) => renderBody(offer, rows));
+  const title =
+    count === 0
+      ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
+      : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
+  const bodies = ROWS.map((rows) => (count === 0 ? renderReportBody : renderBody)(offer, rows));
   const body = bodies.find((text) => text.length <= offer.bodyMax) ?? bodies.at(-1) ?? "";
-  const lines = adoption.edited.map(
+  const lines = (count === 0 ? adoption.refused.slice(0, ROWS[0]) : adoption.edited).map(
     ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
   );
   const trailer = `Lockstep-Offer: ${cluster}/${stack}`;
@@ -76,6 +79,19 @@ function renderBody(offer: OfferToRender, rows: number): string {
       `Not included: ${countText(left, "more difference")}`,
       limited(refusedTable(adoption), rows),
     ),
+  ].join("\n\n")}\n`;
+}
+
+function renderReportBody(offer: OfferToRender, rows: number): string {
+  const { adoption, report, stack, cluster } = offer;
+  return `${[
+    `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
+    ...markdownSection("Changes", limited(refusedTable(adoption), rows)),
+    ...laterOf(offer),
+    ...markdownSection("What to do", [
+      "- To keep a change, commit it yourself.\n- **Close** or **merge** to acknowledge the report. Neither changes the cluster, and the same changes open no new pull request.",
+    ]),
+    `The full drift report, which says what was reverted, is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
   ].join("\n\n")}\n`;
 }
 
@@ -120,20 +136,20 @@ function countReverted({ adoption, offers }: OfferToRender): number {
   return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
 }
 
-/** Few columns, as in the report: a cell breaks its lines. */
+/** Field paths do not wrap, so a fourth column would be cut off. */
 function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
   const rows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
-      `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+      `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}<br>${markdownCode(`${file}:${line}`)}`,
       drift.manager === "" ? "unknown" : markdownCode(drift.manager),
       offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
-      markdownCode(`${file}:${line}`),
     ]),
   );
-  return { columns: ["Difference: Git → cluster", "Changed by", "State", "File"], rows };
+  return { columns: ["Difference: Git → cluster", "Changed by", "State"], rows };
 }
 
 function placeText({ id, path }: OfferedDrift): string {
+  if (path === "") return markdownCode(objectKey(id));
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
 }
 
@@ -143,7 +159,8 @@ function refusedTable({ refused }: Adoption<OfferedDrift>): MarkdownTable {
 }
 
 function whyNot({ reason, file, line }: UnadoptedDrift<OfferedDrift>): string {
-  const where = file === undefined ? "" : ` (${markdownCode(`${file}:${line ?? 1}`)})`;
+  const where =
+    file === undefined ? "" : ` (${markdownCode(line === undefined ? file : `${file}:${line}`)})`;
   return `${explainUnadopted(reason)}${where}`;
 }
 

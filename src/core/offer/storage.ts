@@ -1,9 +1,10 @@
 import { z } from "zod";
 import { takeFitting, utf8Size } from "../base/encoding.ts";
+import { unadoptedReason } from "../documents/published-schemas.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 import { parseJsonText } from "../object/json-text.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
-import { isOfferable } from "./eligibility.ts";
+import { isOfferable, isReportable } from "./eligibility.ts";
 import {
   BOOK_MAX,
   type KeptOffers,
@@ -38,6 +39,8 @@ const writtenOffer = z.object({
   foundAtMs: timeMs,
   pullRequest: z.int().min(OPENING),
   isDeclined: z.boolean(),
+  withheld: unadoptedReason.exactOptional(),
+  reportedIn: z.int().min(1).exactOptional(),
 });
 
 const written = z.object({
@@ -121,10 +124,11 @@ export function readOffers(text: string): KeptOffers {
 }
 
 function writeOffer({ drift, ...rest }: Offer): z.input<typeof writtenOffer> {
-  const { id, class: kind, path, desired, live, manager } = drift;
+  const { id, class: kind, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
-    class: kind,
+    // Earlier releases skip this class. They would read an entry without values as a removal.
+    ...(withheld === undefined ? { class: kind } : { class: "missing", withheld }),
     path,
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),
     ...(live === undefined ? {} : { live: canonicalText(live) }),
@@ -141,11 +145,37 @@ function readOffer(text: unknown): readonly Offer[] {
   const { data: each } = writtenOffer.safeParse(text);
   const id = each === undefined ? undefined : parseObjectId(each.id);
   if (each === undefined || id === undefined) return [];
-  const { class: kind, path, manager, state, foundAtMs, pullRequest, isDeclined } = each;
+  const {
+    class: kind,
+    path,
+    manager,
+    state,
+    foundAtMs,
+    pullRequest,
+    isDeclined,
+    withheld,
+    reportedIn,
+  } = each;
   const [desired, live] = [each.desired, each.live].map(readValue);
   // Else a text that is no JSON would offer to take the value out of Git.
   if ((live === undefined) !== (each.live === undefined)) return [];
   const drift = { id, class: kind, path, desired, live, manager };
-  const rest = { state, foundAtMs, pullRequest, isDeclined };
+  const rest = {
+    state,
+    foundAtMs,
+    pullRequest,
+    isDeclined,
+    ...(reportedIn === undefined ? {} : { reportedIn }),
+  };
+  if (withheld !== undefined && isReportable(drift)) {
+    const bare: OfferedDrift = {
+      ...drift,
+      class: path === "" ? "missing" : "changed",
+      desired: undefined,
+      live: undefined,
+      withheld,
+    };
+    return [{ drift: bare, ...rest }];
+  }
   return isOfferable(drift) ? [{ drift, ...rest }] : [];
 }

@@ -53,15 +53,24 @@ function offerOf(
   // Whoever is reverted for good has lost: only people are asked whether they meant it.
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
-  const { id, path, desired, live, manager } = drift;
+  const { id, path, desired, live, manager, withheld } = drift;
   const known = book.get(identityOf(drift));
   return [
     {
-      drift: { id, class: drift.class, path, desired, live, manager },
+      drift: {
+        id,
+        class: drift.class,
+        path,
+        desired,
+        live,
+        manager,
+        ...(withheld && { withheld }),
+      },
       state,
       foundAtMs: look.nowMs,
       pullRequest: known?.pullRequest ?? 0,
       isDeclined: known?.isDeclined ?? false,
+      ...(known?.reportedIn === undefined ? {} : { reportedIn: known.reportedIn }),
     },
   ];
 }
@@ -116,6 +125,7 @@ function isSameOffer(offer: Offer, other: Offer): boolean {
     offer.state === other.state &&
     (offer.state === "open" || offer.foundAtMs === other.foundAtMs) &&
     isSameDrift(offer, other.drift) &&
+    offer.drift.withheld === other.drift.withheld &&
     isJsonEqual(offer.drift.desired, other.drift.desired)
   );
 }
@@ -171,6 +181,19 @@ export function enterPullRequest(
     const next = offered.has(identityOf(offer.drift)) ? number : others;
     return next === offer.pullRequest ? offer : { ...offer, pullRequest: next };
   });
+}
+
+/** Notes which pull request listed drifts that have no edit. @param reported `identityOf` each. */
+export function markReported(
+  book: OfferBook,
+  number: number,
+  reported: ReadonlySet<string>,
+): OfferBook {
+  return mapChanged(book, (offer) =>
+    offer.reportedIn === undefined && reported.has(identityOf(offer.drift))
+      ? { ...offer, reportedIn: number }
+      : offer,
+  );
 }
 
 /** The book without these. */

@@ -20,7 +20,7 @@ import { maskMessage } from "../documents/status-masking.ts";
 import { isOpen } from "../documents/status-predicates.ts";
 import type { LeftOut } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { isOfferable } from "../offer/eligibility.ts";
+import { isReportable, withholdValues } from "../offer/eligibility.ts";
 import type { OfferableDrift } from "../offer/offer.ts";
 import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
 import {
@@ -290,8 +290,8 @@ function driftsOf(
 
 function foundOf(plan: ObjectPlan, record: PassRecord): readonly OfferableDrift[] {
   return plan.drifts
-    .filter(({ drift }) => isOfferable(drift))
-    .map((planned) => ({ ...planned, action: actionOf(planned, plan, record) }));
+    .filter(({ drift }) => isReportable(drift))
+    .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, record) }));
 }
 
 /** The step was neither done nor refused, and the next look does it, unless somebody is always faster. */

@@ -123,11 +123,8 @@ async function values(stack: TestStack): Promise<readonly unknown[]> {
   return objects.map(({ spec, data }) => ({ spec, data }));
 }
 
-/** Differences of values; whoever wrote an adopted value shares it from now on. */
 function differing({ drift }: StackStatus): readonly string[] {
-  return drift
-    .filter((each) => each.class !== "coowned")
-    .map((each) => `${each.class} ${each.path} ${each.action}`);
+  return drift.map((each) => `${each.class} ${each.path} ${each.action}`);
 }
 
 /** Edits that a person makes while nothing of the stack is written, and the commit that keeps them. */

@@ -1,89 +1,136 @@
+import { join } from "node:path";
 import { expect, test } from "vitest";
+import { findDifferences } from "../../../src/agent/operations/preview.ts";
+import { explainUnadopted } from "../../../src/core/messages/adoption.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { settings, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { type GiteaStack, openGiteaStack, settle } from "../../support/stack/gitea-stack.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+import { type GiteaStack, openGiteaStack } from "../../support/stack/gitea-stack.ts";
+import { chart, configMap, folderWith, runTool } from "../../support/stack/render-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
 
-/** A base, built with a prefix; and a file that is applied as it stands. */
 const FILES = {
-  "built/kustomization.yaml": "namePrefix: built-\nresources: [colours.yaml]\n",
-  "built/colours.yaml":
-    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: colours }\ndata: { sky: blue }\n",
-  "plain.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: plain }\ndata: { sky: blue }\n",
+  "base/kustomization.yaml": "resources: [colours.yaml]\n",
+  "base/colours.yaml": configMap("colours", "blue"),
+  "prod/kustomization.yaml": "namePrefix: built-\nresources: [../base]\n",
+  ...chart("chart", "app"),
+  "chart/templates/fixed.yaml": configMap("fixed"),
+  "plain.yaml": configMap("plain"),
 };
-const WHY =
-  "kustomize builds this object: change the base, the overlay or the patch that sets the value";
 
-describeReal("drift of what kustomize builds, at a real Gitea", () => {
+describeReal("drift of overlays and charts, at a real Gitea", () => {
   const gitea = useGitea();
 
-  async function open(): Promise<GiteaStack> {
-    const opened = await openGiteaStack(gitea(), { lines: ["mode: observe"] });
-    const { stack } = opened;
-    await opened.commit(FILES);
-    await stack.sync();
-    for (const name of ["built-colours", "plain"]) {
-      await kubectl(["create", "configmap", name, "--from-literal=sky=blue", inNamespace(opened)]);
-    }
+  async function open(lines = ["helm: { releaseName: shop }"], files = {}): Promise<GiteaStack> {
+    const opened = await openGiteaStack(gitea(), { lines });
+    await opened.commit({ ...FILES, ...files });
     await opened.pass();
-    return opened;
+    const observer = await opened.reopen([...lines, "mode: observe"]);
+    await observer.pass();
+    return observer;
   }
 
-  test("B6: drift of a built object alone opens no pull request, and the report says why", async () => {
+  test("B6: one pull request edits overlay, values and plain file, and its merge leaves no drift", async () => {
     const opened = await open();
-    await edit(opened, "built-colours");
-    expect(await opened.pulls()).toEqual([]);
-    expect(await reportOf(opened)).toContain(
-      `\`data.sky\` | ${WHY} (\`built/kustomization.yaml:1\`) |`,
-    );
-    expect(JSON.parse(await readReport(opened, "json"))).toMatchObject({
-      entries: [
-        {
-          id: `ConfigMap/${opened.stack.namespace}/built-colours`,
-          unadoptable: { reason: "kustomize", where: "built/kustomization.yaml:1" },
-        },
-      ],
-    });
+    for (const name of ["built-colours", "shop-app", "plain"])
+      await edit(opened, name, { value: "grey" });
+    expect((await untilProposed(opened)).title).toMatch(/^Adopt 3 changes/);
+    expect(await editedFiles(opened)).toEqual([
+      "chart/values.yaml +1 -1",
+      "plain.yaml +1 -1",
+      "prod/kustomization.yaml +11 -0",
+    ]);
+
+    await opened.person.merge(opened.repository, 1);
+
+    expect((await findDifferences(opened.stack.stack)).differences).toEqual([]);
+    const enforcing = await opened.reopen(["helm: { releaseName: shop }"]);
+    await enforcing.pass();
+    expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
   });
 
-  test("B6: beside an edit that can be made the pull request says why there is none for the built object", async () => {
+  test("B6: drift without an edit opens a pull request with the report and the reason", async () => {
     const opened = await open();
-    await edit(opened, "built-colours");
-    await edit(opened, "plain");
-    const [pull, ...more] = await opened.pulls();
-    expect(more).toEqual([]);
-    expect(pull?.body).toContain(WHY);
-    expect(await opened.diffOf(1)).toContain("plain.yaml +1 -1");
-    expect((await opened.diffOf(1)).some((each) => each.startsWith("built/"))).toBe(false);
-    expect((await reportOf(opened)).split("\n").filter((line) => line.includes(WHY))).toHaveLength(
-      1,
+    await edit(opened, "fixed", { value: "grey" });
+    const { title, body } = await untilProposed(opened);
+    expect(title).toMatch(/^Report 1 change/);
+    expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
+    expect(await editedFiles(opened)).toEqual([]);
+  });
+
+  test("no decrypted or substituted value reaches the pull request or its commit", async () => {
+    const [password, domain] = ["correct-horse-battery", "inner.example"];
+    const folder = await folderWith({ "plain.yaml": `password: ${password}\n` });
+    await runTool("age-keygen", "-o key", folder);
+    const recipient = (await runTool("age-keygen", "-y key", folder)).trim();
+    const lines = [
+      "helm: { releaseName: shop, valuesFiles: [prod.yaml, secret.yaml] }",
+      `decryption: { ageKeyFile: ${join(folder, "key")} }`,
+      `substitute: { vars: { DOMAIN: ${domain} } }`,
+    ];
+    const opened = await open(lines, {
+      "chart/prod.yaml": "",
+      "chart/secret.yaml": await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, folder),
+      "chart/templates/login.yaml": configMap("login", "{{ .Values.password }}"),
+      "base/colours.yaml": configMap("colours", "www.${DOMAIN}"),
+    });
+    await edit(opened, "login", { value: "rotated-by-hand" });
+    await edit(opened, "built-colours", {
+      value: `api.${domain}`,
+      pasted: btoa(password),
+      sky: "grey",
+    });
+    await edit(opened, "plain", { value: password, pasted: domain });
+    await edit(opened, "shop-app", { value: "welcome" });
+
+    const { body } = await untilProposed(opened);
+
+    expect(body).toContain("Not included: 5 more differences");
+    expect(await editedFiles(opened)).toEqual([
+      "chart/prod.yaml +1 -0",
+      "prod/kustomization.yaml +11 -0",
+    ]);
+    const branch = `lockstep/test/${opened.stack.name}-adopt`;
+    const texts = await Promise.all(
+      (await opened.diffOf(1)).map(async (each) => opened.read(each.replace(/ .*/, ""), branch)),
     );
+    const published = [body, ...texts].join("\n");
+    expect(published).toContain("(hidden)");
+    for (const value of [password, btoa(password), domain, "rotated-by-hand"])
+      expect(published).not.toContain(value);
   });
 });
 
-/** A person's edit with kubectl, a pass that finds it, and what it hands on. */
-async function edit(opened: GiteaStack, name: string): Promise<void> {
-  const { stack } = opened;
-  const patch: JsonObject = { data: { sky: "grey" } };
-  const args = ["--type=merge", `--patch=${JSON.stringify(patch)}`, inNamespace(opened)];
-  await kubectl(["patch", "configmap", name, ...args]);
+async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Promise<void> {
+  await kubectl([
+    "patch",
+    "configmap",
+    name,
+    `--patch=${JSON.stringify({ data })}`,
+    "-n",
+    stack.namespace,
+  ]);
   await untilSeen(stack, targetIn(stack.namespace, settings(name, {})));
-  await opened.pass();
-  await settle(stack);
 }
 
-function inNamespace({ stack }: GiteaStack): string {
-  return `--namespace=${stack.namespace}`;
+/** The pull request, once its commit has the drift report. */
+async function untilProposed(
+  opened: GiteaStack,
+): Promise<{ readonly title: string; readonly body: string }> {
+  return eventually("a pull request with the report", async () => {
+    await opened.pass();
+    const [pull] = await opened.pulls();
+    return pull !== undefined && (await opened.diffOf(1)).some(isReport) ? pull : undefined;
+  });
 }
 
-async function reportOf(opened: GiteaStack): Promise<string> {
-  return readReport(opened, "md");
+async function editedFiles(opened: GiteaStack): Promise<readonly string[]> {
+  return (await opened.diffOf(1)).filter((each) => !isReport(each)).toSorted();
 }
 
-async function readReport(opened: GiteaStack, ending: string): Promise<string> {
-  const { name } = opened.stack;
-  return opened.read(`drift-reports/test/${name}.${ending}`, `lockstep/test/${name}`);
+function isReport(path: string): boolean {
+  return path.startsWith("drift-reports/");
 }

@@ -6,6 +6,7 @@ import {
   type Json,
   type JsonObject,
   type Step,
+  valueAt,
 } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { type Expansion, expand } from "./expansion.ts";
@@ -77,6 +78,19 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
   const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
   const value = isDisabled ? object : visitObject(object, []);
   return { value, ...found, faults };
+}
+
+/** The paths in a result of `substitute` that differ from what was written. */
+export function findSubstituted(
+  written: Json | undefined,
+  filled: Json,
+): readonly (readonly Step[])[] {
+  if (written === filled) return [];
+  if (typeof written !== "object" || typeof filled !== "object" || filled === null) return [[]];
+  const members = isJsonList(filled) ? [...filled.entries()] : Object.entries(filled);
+  return members.flatMap(([step, member]) =>
+    findSubstituted(valueAt(written, step), member).map((rest) => [step, ...rest]),
+  );
 }
 
 /** Flux substitutes in YAML text, so a result may be a number, a boolean, a list or a quoted string. */

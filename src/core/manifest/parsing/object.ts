@@ -1,7 +1,11 @@
 import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
 import { pathText, quoted } from "../../base/text.ts";
-import { substitute, type Variables } from "../../inputs/variables/substitution.ts";
+import {
+  findSubstituted,
+  substitute,
+  type Variables,
+} from "../../inputs/variables/substitution.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -123,7 +127,11 @@ function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjec
   if (problems.length > 0) return { ...NOTHING, problems };
   const parsed = parseSingle(value, source);
   if (!isChanged) return parsed;
-  const rendering = { generated: [], isSensitive: usesSecret };
+  const rendering = {
+    generated: [],
+    isSensitive: usesSecret,
+    substituted: findSubstituted(written, value),
+  };
   return { ...parsed, manifests: parsed.manifests.map((each) => ({ ...each, rendering })) };
 }
 

@@ -7,6 +7,7 @@ import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fight
 import { explainFight } from "../../messages/drift.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
+import { isPersonLike } from "../../ownership/rules/field-managers.ts";
 import { isLeftAlone } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { isToRevert } from "../drift/detection.ts";
@@ -25,7 +26,7 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
     item,
     decision.step,
     decision.drift.found
-      .filter((each) => !isAdopted(each, decision, item))
+      .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .map((each) => againstGit(each, item))
       .map((each) => plannedDrift(nameDrift(each, item), actionOf(each, decision, item), item)),
   );
@@ -50,6 +51,14 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
     sharedWith: [],
   };
   return [plannedDrift(missing, actionOfMissing(decision, item), item), ...found];
+}
+
+/**
+ * Whoever set a value before Git adopted it keeps co-owning the field, which is not drift. A tool that applies the same
+ * fields is still reported. Either way, the field is taken over when Git drops it.
+ */
+function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
+  return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
 }
 
 /**

@@ -79,9 +79,9 @@ test.each<Row>([
     reason: "control-key",
   },
   { what: "no object of Git", file: null, reason: "no-manifest" },
-  { what: "kustomization.yaml", file: "shop/kustomization.yaml", reason: "kustomize" },
-  { what: "kustomization.yml", file: "kustomization.yml", reason: "kustomize" },
-  { what: "Kustomization", file: "shop/Kustomization", reason: "kustomize" },
+  { what: "kustomization.yaml", file: "shop/kustomization.yaml", reason: undefined },
+  { what: "kustomization.yml", file: "kustomization.yml", reason: undefined },
+  { what: "Kustomization", file: "shop/Kustomization", reason: undefined },
   { what: "a file named alike", file: "shop/my-kustomization.yaml", reason: undefined },
 ])("$what: $reason", ({ drift, file = "shop/a.yaml", includesRights, reason }) => {
   const manifest = file === null ? undefined : manifestIn(file);

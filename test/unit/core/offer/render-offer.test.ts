@@ -20,10 +20,10 @@ describe("the texts of a pull request", () => {
 
 ## Changes
 
-| Difference: Git → cluster | Changed by | State | File |
-| --- | --- | --- | --- |
-| \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\` | \`kubectl-edit\` | reverted | \`shop/colours.yaml:7\` |
-| \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\` | unknown | not reverted | \`shop/colours.yaml:8\` |
+| Difference: Git → cluster | Changed by | State |
+| --- | --- | --- |
+| \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\`<br>\`shop/colours.yaml:7\` | \`kubectl-edit\` | reverted |
+| \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\`<br>\`shop/colours.yaml:8\` | unknown | not reverted |
 
 ## What to do
 

@@ -1,0 +1,172 @@
+import type {
+  AdoptableDrift,
+  AdoptedDrift,
+  Adoption,
+  UnadoptedDrift,
+  UnadoptedReason,
+} from "../../core/adopt/adoption.ts";
+import { findGoal, isObjectLost, judgeRender } from "../../core/adopt/built/proof.ts";
+import { lineOfEdit, type SourceEdit } from "../../core/adopt/built/source-edit.ts";
+import { findUnadoptable, type LocatedDrift } from "../../core/adopt/eligibility.ts";
+import { groupBy } from "../../core/base/group-by.ts";
+import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifest/files/selection.ts";
+import { folderOf, isWithin } from "../../core/manifest/files/source-tree.ts";
+import type { WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { selectSource } from "../render/files.ts";
+import { openSourceCache } from "../render/source-cache.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { describeCheckOut } from "../source/checkout-options.ts";
+import type { InputOptions } from "../source/inputs.ts";
+import { Draft } from "./draft.ts";
+import { guessOverlayEdits, guessValuesEdits, type Repository } from "./editors.ts";
+import { Sharing } from "./sharing.ts";
+
+const TRIALS_PER_FIELD_MAX = 12;
+/** No render starts after this long. */
+const SEARCH_MS_MAX = 120_000;
+
+interface BuiltRequest<D extends AdoptableDrift> {
+  readonly setup: StackSetup;
+  readonly inputs: InputOptions;
+  /** The repository, or a working tree. */
+  readonly source: SourcePort;
+  readonly revision: string;
+  readonly drifts: readonly LocatedDrift<D>[];
+  readonly isCancelled?: () => boolean;
+}
+
+export interface BuiltAdoption<D extends AdoptableDrift> extends Adoption<D> {
+  /** A render failed for a passing reason, so another attempt may adopt more. */
+  readonly hadOutage: boolean;
+}
+
+/**
+ * Adopts drift of objects that kustomize or Helm builds. Each edit is a guess that is kept only if the real program then
+ * renders the live value, and everything else as before.
+ *
+ * @throws {SourceError}
+ */
+export async function adoptBuilt<D extends AdoptableDrift>(
+  request: BuiltRequest<D>,
+): Promise<BuiltAdoption<D>> {
+  const { setup, source, revision, drifts } = request;
+  if (drifts.length === 0) return { files: new Map(), edited: [], refused: [], hadOutage: false };
+  const options = {
+    ...describeCheckOut(setup, { ...setup.ports, source, cache: openSourceCache() }),
+    ...request.inputs,
+  };
+  const markers = setup.renderers.flatMap((each) => each.markers);
+  const { builds } = await selectSource(revision, { ...options, markers });
+  const entries = await source.readRepositoryTree(revision);
+  const draft = new Draft(entries, options);
+  const sharing = await Sharing.read(entries, source, setup.stacksOnBranch);
+  const deadlineMs = options.now() + SEARCH_MS_MAX;
+  const search = new EditSearch<D>(
+    { draft, sharing, valuesFiles: options.helm.valuesFiles },
+    () => options.now() > deadlineMs || request.isCancelled?.() === true,
+  );
+  for (const [unit, located] of groupBy(drifts, ({ file }) => unitOf(file))) {
+    await search.run(
+      builds.filter(({ path }) => unitOf(path) === unit),
+      located.map(({ drift }) => drift),
+    );
+  }
+  const edited: AdoptedDrift<D>[] = [];
+  const refused: UnadoptedDrift<D>[] = [];
+  for (const { drift, file } of drifts) {
+    const outcome = search.outcomes.get(drift) ?? "render-failed";
+    if (typeof outcome === "string") refused.push({ drift, reason: outcome, file });
+    else
+      edited.push({
+        drift,
+        file: outcome.path,
+        line: lineOfEdit(outcome, await draft.open(outcome.path)),
+      });
+  }
+  return { files: draft.edited, edited, refused, hadOutage: draft.hadOutage };
+}
+
+/** What is rendered together: one kustomization, or all charts of the stack, because they share its values files. */
+function unitOf(file: string): string {
+  return KUSTOMIZATION_FILE.test(file) ? file : "charts";
+}
+
+interface Unit<D> {
+  readonly builds: readonly SelectedFile[];
+  readonly drifts: readonly D[];
+  /** Rendered with the edits so far. */
+  objects: readonly WrittenManifest[];
+}
+
+class EditSearch<D extends AdoptableDrift> {
+  readonly outcomes = new Map<D, SourceEdit | UnadoptedReason>();
+  readonly #repository: Repository;
+  readonly #isOver: () => boolean;
+
+  constructor(repository: Repository, isOver: () => boolean) {
+    this.#repository = repository;
+    this.#isOver = isOver;
+  }
+
+  async run(builds: readonly SelectedFile[], drifts: readonly D[]): Promise<void> {
+    const objects = this.#isOver() ? [] : await this.#repository.draft.render(builds);
+    if (objects === undefined) return;
+    const unit = { builds, drifts, objects };
+    for (const drift of drifts) {
+      if (!this.outcomes.has(drift)) this.outcomes.set(drift, await this.#adopt(drift, unit));
+    }
+  }
+
+  async #adopt(drift: D, unit: Unit<D>): Promise<SourceEdit | UnadoptedReason> {
+    if (this.#isOver()) return "search-limit";
+    const goal = findGoal(unit.objects, drift);
+    if (typeof goal === "string") return goal;
+    // A working tree may encrypt or substitute what the active revision does not.
+    const reason = findUnadoptable(drift, { manifest: goal.object, includesRights: true });
+    if (reason !== undefined) return reason;
+    const { file } = goal.object.place;
+    const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
+    if (build === undefined) return "no-file";
+    const isOverlay = KUSTOMIZATION_FILE.test(file);
+    const guesses = await (isOverlay ? guessOverlayEdits : guessValuesEdits)(
+      goal,
+      build,
+      this.#repository,
+    );
+    if (typeof guesses === "string") return guesses;
+    return (await this.#prove(drift, guesses, unit)) ?? (isOverlay ? "kustomize" : "no-value");
+  }
+
+  /** Keeps the first exact edit. `undefined` if no edit reached the field. */
+  async #prove(
+    drift: D,
+    guesses: Iterable<SourceEdit>,
+    unit: Unit<D>,
+  ): Promise<SourceEdit | UnadoptedReason | undefined> {
+    const { draft } = this.#repository;
+    const tried = new Set<string>();
+    let reason: UnadoptedReason | undefined;
+    for (const edit of guesses) {
+      if (tried.size === TRIALS_PER_FIELD_MAX) break;
+      if (this.#isOver()) return "search-limit";
+      if (tried.has(edit.text)) continue;
+      tried.add(edit.text);
+      const after = await draft.render(unit.builds, edit);
+      if (after === undefined) continue;
+      const { adopted, isExact } = judgeRender(unit.objects, after, unit.drifts);
+      if (adopted.includes(drift) && isExact) {
+        draft.keep(edit);
+        unit.objects = after;
+        for (const each of adopted) this.outcomes.set(each, edit);
+        return edit;
+      }
+      if (
+        adopted.includes(drift) ||
+        (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(after, drift))
+      )
+        reason = "side-effects";
+    }
+    return reason;
+  }
+}

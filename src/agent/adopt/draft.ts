@@ -1,0 +1,106 @@
+import { openSourceText, type SourceText } from "../../core/adopt/built/source-edit.ts";
+import { SourceError } from "../../core/base/errors.ts";
+import type { SelectedFile } from "../../core/manifest/files/selection.ts";
+import type { TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import type { WrittenManifest } from "../../core/manifest/manifest.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { type Outputs, renderFiles } from "../render/outputs.ts";
+import { parseRendered } from "../render/parsing.ts";
+import { openSourceCache } from "../render/source-cache.ts";
+import type { CheckOutOptions } from "../source/checkout.ts";
+
+interface FileText {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A commit with edits in memory, which can be rendered like the commit itself. */
+export class Draft {
+  readonly entries: ReadonlyMap<string, TreeEntry>;
+  readonly #options: CheckOutOptions;
+  readonly #edited = new Map<string, string>();
+  readonly #opened = new Map<string, SourceText | undefined>();
+  #hadOutage = false;
+
+  constructor(entries: readonly TreeEntry[], options: CheckOutOptions) {
+    this.entries = new Map(entries.map((entry) => [entry.path, entry]));
+    this.#options = options;
+  }
+
+  get edited(): ReadonlyMap<string, string> {
+    return this.#edited;
+  }
+
+  /** A render failed for a reason that may go away. */
+  get hadOutage(): boolean {
+    return this.#hadOutage;
+  }
+
+  /** `undefined` unless the path is a regular file of unencrypted YAML. */
+  async open(path: string): Promise<SourceText | undefined> {
+    const entry = this.entries.get(path);
+    if (entry?.kind === "file" && !this.#opened.has(path)) {
+      this.#opened.set(
+        path,
+        openSourceText(path, await readEditable(this.#options.source, entry.oid)),
+      );
+    }
+    return this.#opened.get(path);
+  }
+
+  keep({ path, text }: FileText): void {
+    this.#edited.set(path, text);
+    this.#opened.set(path, openSourceText(path, text));
+  }
+
+  /** The objects of the builds, with one more file changed for this render only; `undefined` if a build fails. */
+  async render(
+    builds: readonly SelectedFile[],
+    trial?: FileText,
+  ): Promise<readonly WrittenManifest[] | undefined> {
+    const { variables } = this.#options;
+    const { files, problems } = await this.run(builds, trial);
+    if (problems.length > 0 || variables?.ok === false) return undefined;
+    const cache = openSourceCache();
+    const parsed = await Promise.all(
+      files.map(async (file) => parseRendered(file, cache, variables?.value)),
+    );
+    return parsed.every((each) => each.ok)
+      ? parsed.flatMap(({ value }) => value.manifests)
+      : undefined;
+  }
+
+  async run(builds: readonly SelectedFile[], trial?: FileText): Promise<Outputs> {
+    const texts = new Map(this.#edited);
+    if (trial !== undefined) texts.set(trial.path, trial.text);
+    const entries = new Map(this.entries);
+    const blobs = new Map<string, Uint8Array>();
+    for (const [path, text] of texts) {
+      const oid = `draft:${path}`;
+      entries.set(path, { path, kind: "file", oid });
+      blobs.set(oid, Buffer.from(text));
+    }
+    const outputs = await renderFiles("draft", builds, {
+      ...this.#options,
+      // These blob ids do not identify content, and trials must not evict the stack's own renders.
+      cache: openSourceCache(),
+      source: {
+        readRepositoryTree: async () => [...entries.values()],
+        readBytes: async (oid) => blobs.get(oid) ?? this.#options.source.readBytes(oid),
+      },
+    });
+    this.#hadOutage ||= outputs.retryAtMs !== undefined;
+    return outputs;
+  }
+}
+
+/** Only UTF-8 files of up to 4 MiB are edited. */
+export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
+  try {
+    return await source.readText(oid);
+  } catch (error) {
+    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code))
+      return undefined;
+    throw error;
+  }
+}

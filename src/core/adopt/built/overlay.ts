@@ -1,0 +1,212 @@
+import { folderOf, plainFolder } from "../../manifest/files/source-tree.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../object/json.ts";
+import { findChange } from "../changes.ts";
+import type { TextChange } from "../text/text-change.ts";
+import { type Image, imagesOf } from "./image.ts";
+import { jsonPatchOf, mergePatchOf, mergeValueOf, pointerOf } from "./patches.ts";
+import type { FieldGoal } from "./proof.ts";
+import {
+  editSource,
+  openSourceText,
+  type SourceEdit,
+  type SourceText,
+  yamlText,
+} from "./source-edit.ts";
+
+/** The patches and resources that a kustomization names inside its own folder. */
+export function ownFilesOf(overlay: SourceText): readonly string[] {
+  const root = rootOf(overlay);
+  const patches = [...listAt(root, "patches"), ...listAt(root, "patchesJson6902")];
+  return [
+    ...textsAt(root, "resources"),
+    ...textsAt(root, "patchesStrategicMerge"),
+    ...patches.flatMap((each) => textAt(each, "path") ?? []),
+  ]
+    .filter((path) => !path.split("/").includes(".."))
+    .map((path) => plainFolder(`${folderOf(overlay.path)}/${path}`))
+    .toReversed();
+}
+
+/**
+ * Edits of an overlay that may reach a goal. What the overlay already says about the field comes first, so that no entry
+ * ends up overridden by another one. Then come new entries, the most readable first.
+ */
+export function* overlayEdits(
+  goal: FieldGoal,
+  overlay: SourceText,
+  ownFiles: readonly SourceText[],
+): Generator<SourceEdit> {
+  const root = rootOf(overlay);
+  for (const change of changedEntries(goal, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, ownFiles, (document) => changedField(goal, document));
+  for (const change of newEntries(goal, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, ownFiles, (document) => addedField(goal, document));
+  for (const change of newPatches(goal, root)) yield* editSource(overlay, change);
+}
+
+function rootOf(file: SourceText): Json {
+  return file.documents[0]?.value ?? null;
+}
+
+function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const images = imagesOf(goal);
+  if (images !== undefined) {
+    return listAt(root, "images").flatMap((entry, index) =>
+      isJsonObject(entry) && (entry["newName"] ?? entry["name"]) === images.from.name
+        ? [
+            {
+              kind: "set",
+              steps: ["images", index],
+              value: withImage(entry, images.from, images.to),
+            },
+          ]
+        : [],
+    );
+  }
+  if (!isReplicaCount(goal)) return changedLiterals(goal, root);
+  return listAt(root, "replicas").flatMap((entry, index) =>
+    mayName(goal, textAt(entry, "name"))
+      ? [{ kind: "set", steps: ["replicas", index, "count"], value: goal.live ?? null }]
+      : [],
+  );
+}
+
+function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const { live, change, object } = goal;
+  const [field, key] = change.steps;
+  if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
+  return listAt(root, "configMapGenerator").flatMap((entry, index) => {
+    const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
+    return literal >= 0 && mayName(goal, textAt(entry, "name"))
+      ? [
+          {
+            kind: "set",
+            steps: ["configMapGenerator", index, "literals", literal],
+            value: `${key}=${live}`,
+          },
+        ]
+      : [];
+  });
+}
+
+function newEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const images = imagesOf(goal);
+  if (images !== undefined)
+    return [append(root, "images", withImage({ name: images.from.name }, images.from, images.to))];
+  return isReplicaCount(goal)
+    ? [append(root, "replicas", { name: baseNameOf(goal, root), count: goal.live ?? null })]
+    : [];
+}
+
+function withImage(entry: JsonObject, from: Image, to: Image): JsonObject {
+  const version =
+    from.tag === to.tag && from.digest === to.digest ? {} : { newTag: to.tag, digest: to.digest };
+  const fields = { ...entry, ...(from.name === to.name ? {} : { newName: to.name }), ...version };
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
+}
+
+function isReplicaCount({ change, live }: FieldGoal): boolean {
+  return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
+}
+
+/** Edits of the overlay's inline patches, patch files and own resources. */
+function* patchEdits(
+  overlay: SourceText,
+  ownFiles: readonly SourceText[],
+  changesOf: (document: Json) => readonly TextChange[],
+): Generator<SourceEdit> {
+  function editsOf(file: SourceText): readonly SourceEdit[] {
+    return file.documents.flatMap(({ value }, index) =>
+      changesOf(value).flatMap((change) => editSource(file, change, index)),
+    );
+  }
+  for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
+    const inline = openSourceText(overlay.path, textAt(entry, "patch"));
+    for (const { text } of inline === undefined ? [] : editsOf(inline)) {
+      yield* editSource(overlay, { kind: "set", steps: ["patches", index, "patch"], value: text });
+    }
+  }
+  for (const file of ownFiles) yield* editsOf(file);
+}
+
+function changedField(goal: FieldGoal, document: Json): readonly TextChange[] {
+  if (isJsonList(document)) {
+    return document.flatMap((operation, index) =>
+      goal.live !== undefined &&
+      textAt(operation, "op") !== "test" &&
+      textAt(operation, "path") === pointerOf(goal.change.steps)
+        ? [{ kind: "set", steps: [index, "value"], value: goal.live }]
+        : [],
+    );
+  }
+  return documentChanges(goal, document, goal.live).filter(
+    ({ steps }) => valueAt(document, ...steps) !== undefined,
+  );
+}
+
+function addedField(goal: FieldGoal, document: Json): readonly TextChange[] {
+  return documentChanges(goal, document, mergeValueOf(goal));
+}
+
+function documentChanges(
+  goal: FieldGoal,
+  document: Json,
+  live: Json | undefined,
+): readonly TextChange[] {
+  if (
+    textAt(document, "kind") !== goal.object.id.kind ||
+    !mayName(goal, textAt(document, "metadata", "name"))
+  )
+    return [];
+  const change = findChange(document, [], {
+    path: goal.path,
+    live,
+    desired: undefined,
+    isAddition: false,
+  });
+  return typeof change === "string" ? [] : [change];
+}
+
+/** kustomize moves the items that a merge patch names to the front of their list, so some fields need a JSON patch. */
+function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
+  const { kind, namespace } = goal.object.id;
+  const name = baseNameOf(goal, root);
+  const patches = [mergePatchOf(goal, name), jsonPatchOf(goal)].filter(
+    (each) => each !== undefined,
+  );
+  const targets = [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])];
+  return targets.flatMap((target) =>
+    patches.map((patch) => append(root, "patches", { target, patch: yamlText(patch) })),
+  );
+}
+
+/** Patches run before the overlay's own prefix and suffix, and before a generator's hash. */
+function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
+  const prefix = textAt(root, "namePrefix") ?? "";
+  const suffix = textAt(root, "nameSuffix") ?? "";
+  const name = id.kind === "ConfigMap" ? id.name.replace(/-[245-9bcdfghkmt]{10}$/, "") : id.name;
+  return name.startsWith(prefix) && name.endsWith(suffix)
+    ? name.slice(prefix.length, name.length - suffix.length)
+    : name;
+}
+
+/** Any layer may have added a prefix or suffix to the name. */
+function mayName({ object }: FieldGoal, name: string | undefined): boolean {
+  return name !== undefined && object.id.name.includes(name);
+}
+
+function append(root: Json, field: string, entry: Json): TextChange {
+  const { length } = listAt(root, field);
+  return length === 0
+    ? { kind: "set", steps: [field], value: [entry] }
+    : { kind: "set", steps: [field, length], value: entry };
+}

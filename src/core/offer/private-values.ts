@@ -1,0 +1,79 @@
+import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
+import { findComputed } from "../adopt/eligibility.ts";
+import { followPath, parsePath } from "../adopt/paths.ts";
+import { redactAgain } from "../documents/redaction.ts";
+import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import type { SecretValues } from "../inputs/secret-values.ts";
+import type { Manifest } from "../manifest/manifest.ts";
+import { indexOfKey } from "../manifest/parsing/reassembly.ts";
+import type { Json } from "../object/json.ts";
+import { objectKey, parseObjectId } from "../object/object-id.ts";
+
+/** Shorter values occur by chance. Their own fields are still recognized by path. */
+const VARIABLE_LENGTH_MIN = 4;
+const HIDDEN = "(hidden)";
+
+/** Recognizes the values of a stack that must stay out of Git: decrypted, substituted and generated ones. */
+export class PrivateValues {
+  readonly #manifests: readonly Manifest[];
+  readonly #secrets: SecretValues;
+  readonly #variables: readonly string[];
+  readonly #statuses = new WeakMap<StackStatus, StackStatus>();
+
+  /** @param manifests Sorted by key. */
+  constructor(manifests: readonly Manifest[], secrets: SecretValues, variables: readonly string[]) {
+    this.#manifests = manifests;
+    this.#secrets = secrets;
+    this.#variables = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
+  }
+
+  /** Why a drift's values are private. People also paste such values into other fields and objects. */
+  find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
+    const texts = textsOf([live ?? null, desired ?? null]);
+    if (texts.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
+    const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
+    const computed = manifest && findComputed(manifest, path);
+    const held = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
+    if (computed !== undefined || held.length === 0) return computed;
+    const { left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
+    const inGit = left.length === 0 ? textsOf(value) : [];
+    return held.every((each) => inGit.some((text) => text.includes(each))) ? undefined : "rendered";
+  }
+
+  hideInDrift(drift: DriftStatus): DriftStatus {
+    const id = parseObjectId(drift.id);
+    if (id === undefined || this.find({ ...drift, id }) === undefined) return drift;
+    const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
+      value === null || value === "(secret)" ? value : redactAgain(HIDDEN),
+    );
+    return { ...drift, desired, live };
+  }
+
+  /** Blockers quote versions, which may come from variables. */
+  hideInBlockers(status: StackStatus): StackStatus {
+    if (this.#variables.length === 0) return status;
+    const hidden = this.#statuses.get(status) ?? {
+      ...status,
+      objects: status.objects.map((object) => ({
+        ...object,
+        blockers: object.blockers.map((each) => ({
+          ...each,
+          want: this.#hide(each.want),
+          have: this.#hide(each.have),
+          ...(each.note === undefined ? {} : { note: this.#hide(each.note) }),
+        })),
+      })),
+    };
+    this.#statuses.set(status, hidden);
+    return hidden;
+  }
+
+  #hide(text: string): string {
+    return this.#variables.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
+  }
+}
+
+function textsOf(value: Json): readonly string[] {
+  if (value === null || typeof value === "boolean") return [];
+  return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
+}
