@@ -25,7 +25,12 @@ export interface SourcePort {
   readBytes(blob: string): Promise<Uint8Array>;
   /** A blob as UTF-8 text, for editing; throws `too-large` over 4 MiB. For a symlink: its target. */
   readText(blob: string): Promise<string>;
-  readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }>;
+  readCommit(commit: string): Promise<{
+    readonly message: string;
+    readonly author: string;
+    /** Absent for a folder. */
+    readonly committedAtMs?: number;
+  }>;
   /** How `commit` stands to `other`: `ancestor` = `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<Relation>;
   /** Calls back when refs of a local folder change; remote repositories never call. Returns the stop function. */

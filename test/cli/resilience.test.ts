@@ -1,3 +1,5 @@
+import { lockstep } from "../support/cli/run-lockstep.ts";
+import { git as runGit } from "../support/git/git-repository.ts";
 // One file, so that these tests wait for Leases and retries at the same time.
 
 import { join } from "node:path";
@@ -166,6 +168,41 @@ test.concurrent(
     ).toEqual([]);
     await set.edit("x");
     await untilEqual(set.values, { x: "2", z: "2" });
+  },
+);
+
+test.concurrent(
+  "a new leader does not go back to a mirror's older commit until that is confirmed",
+  LONG,
+  async (context) => {
+    const set = await openReplicaSet(context);
+    const git = await startGitServer({ root: set.folder });
+    context.onTestFinished(async () => git.close());
+    async function start(name: string): Promise<Replica> {
+      return set.start([
+        { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile } },
+      ]);
+    }
+    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    await runGit(set.folder, ["clone", "--mirror", set.repository, "mirror.git"]);
+    await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+    const leader = await start("repository.git");
+    await untilEqual(set.values, { x: "2", z: "2" });
+    leader.signal("SIGTERM");
+    await leader.ended;
+
+    const next = await start("mirror.git");
+    await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
+    expect(await set.values()).toEqual({ x: "2", z: "2" });
+
+    const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
+    const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
+      folder: set.folder,
+      ...WAIT,
+    });
+    expect(result).toMatchObject({ code: 0 });
+    await untilEqual(async () => syncedRevision(next), first);
+    expect(await set.values()).toEqual({ x: "1", y: "1" });
   },
 );
 

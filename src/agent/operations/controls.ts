@@ -1,5 +1,6 @@
 import type { Suspension } from "../../core/inventory/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { withRevision } from "../state/content.ts";
 
 /**
  * Notes in the stack's parent that a person holds the stack still, or does so no more (`undefined`). Whoever holds the stack
@@ -31,5 +32,25 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
   if (stack.source.tip === "" || !stack.source.tip.startsWith(revision)) return false;
   await stack.state.read();
   await stack.state.write(() => ({ confirmedPrune: stack.source.tip }));
+  return true;
+}
+
+/**
+ * Records the tip as the stack's revision, so that the leader applies it even if it is older than the previous one.
+ *
+ * @param revision The tip, or how it begins.
+ * @returns whether that is the tip.
+ * @throws {ClusterError}
+ */
+export async function confirmReset(
+  { source, state }: Reconciler,
+  revision: string,
+): Promise<boolean> {
+  await source.fetch();
+  const { tip } = source;
+  if (tip === "" || !tip.startsWith(revision)) return false;
+  await source.activate();
+  // An invalid tip must not replace the last good revision. The sync reports its errors.
+  if (source.desired?.revision === tip) await state.write((newest) => withRevision(newest, tip));
   return true;
 }

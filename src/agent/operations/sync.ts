@@ -134,7 +134,12 @@ async function askHolder(
   if (stack.errors.has("source")) return withOwnRefusals(stack, status);
   const isUnheard =
     hasConfirmed && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
-  const isDone = isAlive && status.tip === stack.source.tip && isAtRest(status) && !isUnheard;
+  // The holder has yet to see a confirmed reset.
+  const isOutdated =
+    stack.state.current?.content.revision === stack.source.tip &&
+    status.refusals.some(({ code }) => code === "behind-cluster");
+  const isDone =
+    isAlive && !isOutdated && status.tip === stack.source.tip && isAtRest(status) && !isUnheard;
   return isDone ? status : undefined;
 }
 

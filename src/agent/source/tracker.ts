@@ -5,7 +5,6 @@ import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { followsBranch } from "../../core/source/ref.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -15,6 +14,7 @@ import type { StateStore } from "../state/store.ts";
 import type { CheckedOut, CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
 import { describeCheckOut } from "./checkout-options.ts";
 import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
+import { findRewrite, mayBeLag, REWRITES } from "./history.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 
 interface Parts {
@@ -53,7 +53,12 @@ export class SourceTracker {
   #unreadableTip: string | undefined;
   /** The last revision that was compared with the one that the cluster records. */
   #compared = "";
-  #isRecordedUnreadable = false;
+  /** Whether a tip has passed that comparison in this term. Until then, the repository may lag behind the cluster. */
+  #hasCaughtUp = false;
+  /** Why the comparison failed. */
+  #hold:
+    | { readonly before: string; readonly commit: string; readonly error: SourceError }
+    | undefined;
   #activating = Promise.resolve();
   /** Counts resets, so that a result from before one is dropped. */
   #epoch = 0;
@@ -102,6 +107,7 @@ export class SourceTracker {
     this.#epoch += 1;
     this.#tip = "";
     this.#compared = "";
+    this.#hasCaughtUp = false;
     this.#active = undefined;
     this.#rejected = undefined;
     this.inputs.deactivate();
@@ -127,7 +133,7 @@ export class SourceTracker {
 
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      this.#clearError();
+      if (commit !== this.#hold?.commit) this.#clearError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
@@ -150,26 +156,23 @@ export class SourceTracker {
   /**
    * Compares the active revision with the one that the cluster records, and warns if history was rewritten.
    *
-   * @returns false while a new leader cannot read the recorded commit, which may be newer than its own.
+   * @returns false while a new leader has a commit that may be older than the recorded one.
    */
   async checkHistory(before: string): Promise<boolean> {
     const commit = this.desired?.revision ?? "";
-    if (commit === this.#compared) return true;
-    const epoch = this.#epoch;
-
-    try {
-      if (before !== "" && before !== commit) await this.#compare(before, commit);
-    } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      if (this.#compared === "" && error.retry === "after-wait") {
-        const message = `nothing is applied until commit ${shortCommit(before)}, which the cluster records, can be read: ${error.message}`;
-        this.#parts.errors.set("source", { code: error.code, message });
-        this.#isRecordedUnreadable = true;
+    if (commit !== this.#compared) {
+      const epoch = this.#epoch;
+      const error = await this.#compare(before, commit);
+      if (epoch !== this.#epoch) return false;
+      if (error !== undefined) {
+        this.#hold = { before, commit, error };
+        this.#parts.errors.set("source", error);
         return false;
       }
+      this.#compared = commit;
     }
-    if (epoch === this.#epoch) this.#compared = commit;
-    if (this.#isRecordedUnreadable && this.#unreadableTip === undefined) this.#clearError();
+    if (this.#hold !== undefined && this.#unreadableTip === undefined) this.#clearError();
+    if (commit === this.#tip) this.#hasCaughtUp = true;
     return true;
   }
 
@@ -185,18 +188,46 @@ export class SourceTracker {
     });
   }
 
+  /** @returns why the commit must not be applied. */
+  async #compare(before: string, commit: string): Promise<SourceError | undefined> {
+    if (before === "" || before === commit) return undefined;
+    const hold = this.#hold;
+    // Searching for a missing commit is too costly to repeat in each pass.
+    if (hold?.error.code === "behind-cluster" && hold.before === before && hold.commit === commit)
+      return hold.error;
+    try {
+      return await this.#checkRewrite(before, commit);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      // The recorded commit may be from before its key was removed.
+      if (this.#hasCaughtUp || error.code === "unverified-commit") return undefined;
+      return new SourceError(
+        error.code,
+        `nothing is applied until commit ${shortCommit(before)}, which the cluster records, can be read: ${error.message}`,
+      );
+    }
+  }
+
   /** @throws {SourceError} if the commit before cannot be read. */
-  async #compare(before: string, commit: string): Promise<void> {
+  async #checkRewrite(before: string, commit: string): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
     const isBranch = followsBranch(config.source);
-    if (!isBranch && this.#compared !== "") return;
+    if (!isBranch && this.#hasCaughtUp) return undefined;
     const rewrite = await findRewrite(ports.source, before, commit);
-    if (rewrite === undefined || !isBranch) return;
+    if (rewrite === undefined) return undefined;
+    if (!this.#hasCaughtUp && mayBeLag(rewrite, config.source)) {
+      return new SourceError(
+        "behind-cluster",
+        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(before)}, which the cluster records. Wait if the repository is a mirror that lags. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
+      );
+    }
+    if (!isBranch) return undefined;
     ports.log.warn(
-      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${rewrite}`,
+      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${REWRITES[rewrite]}`,
       { stack: config.name, commit, before },
     );
+    return undefined;
   }
 
   async #activate(): Promise<void> {
@@ -269,29 +300,8 @@ export class SourceTracker {
   }
 
   #clearError(): void {
-    this.#isRecordedUnreadable = false;
+    this.#hold = undefined;
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
-  }
-}
-
-/** Why a tip does not descend from the commit before it, if that can be told. @throws {SourceError} */
-async function findRewrite(
-  source: SourcePort,
-  before: string,
-  tip: string,
-): Promise<string | undefined> {
-  try {
-    const relation = await source.relate(before, tip).catch((error: unknown) => {
-      if (!(error instanceof SourceError)) throw error;
-      return "unknown";
-    });
-    if (relation === "descendant") return "the branch was reset to an earlier commit";
-    if (relation === "diverged") return "the branch's history was rewritten";
-    if (relation === "unknown") await source.readCommit(before);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
-    return "the previous revision is not in the repository; the history was rewritten or this is a different repository";
   }
 }

@@ -96,6 +96,8 @@ export type Command =
         readonly isOnePass: boolean;
         /** The revision whose deletes a person confirms, or how it begins. */
         readonly confirmedPrune: string | undefined;
+        /** The tip to apply although it may be older than the recorded revision, or how it begins. */
+        readonly confirmedReset: string | undefined;
         readonly timeoutMs: number;
       })
   | (CommandOptions & {

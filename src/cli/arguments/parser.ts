@@ -190,13 +190,16 @@ function findWrongTimeout(values: Values): readonly Problem[] {
 }
 
 function findWrongRevision(values: Values): readonly Problem[] {
-  const written = textOf(values, "confirmPrune");
-  if (written === undefined || /^[0-9a-f]{7,40}$/.test(written)) return [];
-  const expected =
-    "the SHA of the commit whose deletions to confirm (7 to 40 hex digits), as shown by lockstep status";
-  return [
-    { where: "--confirm-prune", what: `invalid commit SHA ${JSON.stringify(written)}`, expected },
+  const flags = [
+    { where: "--confirm-prune", key: "confirmPrune", purpose: "whose deletions to confirm" },
+    { where: "--confirm-reset", key: "confirmReset", purpose: "to apply" },
   ];
+  return flags.flatMap(({ where, key, purpose }) => {
+    const written = textOf(values, key);
+    if (written === undefined || /^[0-9a-f]{7,40}$/.test(written)) return [];
+    const expected = `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`;
+    return [{ where, what: `invalid commit SHA ${JSON.stringify(written)}`, expected }];
+  });
 }
 
 /** A Git server cannot be asked for an abbreviated SHA. */

@@ -169,6 +169,10 @@ function addCommands(program: Program): void {
     .option(
       "--confirm-prune <commit>",
       "confirm the deletions of this commit that the prune limit blocks",
+    )
+    .option(
+      "--confirm-reset <commit>",
+      "apply this commit even if the cluster records a newer one",
     );
   program
     .command("plan")

@@ -112,6 +112,7 @@ function otherCommandOf(command: Program, values: Values): Command {
         ...sourceOf(command, values),
         isOnePass: values["onePass"] === true,
         confirmedPrune: textOf(values, "confirmPrune"),
+        confirmedReset: textOf(values, "confirmReset"),
         timeoutMs: timeoutOf(values),
       };
     case "graph":

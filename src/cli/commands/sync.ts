@@ -1,4 +1,4 @@
-import { confirmPrune } from "../../agent/operations/controls.ts";
+import { confirmPrune, confirmReset } from "../../agent/operations/controls.ts";
 import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
@@ -23,11 +23,14 @@ export async function syncStacks(
   const restoreLog = outside.redirectLog((line) => {
     progress.print(line);
   });
-  const { confirmedPrune } = command;
+  const { confirmedPrune, confirmedReset } = command;
   const results = await withStacks(loaded, outside, async ({ stack, lease }) => {
     const hasConfirmed = confirmedPrune !== undefined;
     if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
-      return withWrongCommit(stack, confirmedPrune);
+      return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
+    }
+    if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
+      return withWrongCommit(stack, confirmedReset, "--confirm-reset");
     }
     if (await isNewAndUnreachable(stack, command.timeoutMs)) {
       return { ...stack.status, inSync: false, refusals: stack.errors.list() };
@@ -83,8 +86,8 @@ function findConfirmProblems(
 function withWrongCommit(
   { status: seen, source: { tip }, setup }: Reconciler,
   commit: string,
+  where: string,
 ): StackStatus {
-  const where = "--confirm-prune";
   const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
   const expected = tip === "" ? "a reachable repository" : tip;
   return { ...seen, inSync: false, problems: [{ where, what, expected }] };

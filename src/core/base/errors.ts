@@ -86,6 +86,8 @@ const SOURCE_RETRY = {
   unsupported: "after-change",
   /** A commit that the remote no longer gives out. */
   "lost-commit": "after-change",
+  /** The tip may be older than the commit that the cluster records: a mirror lags, or the branch was force-pushed. */
+  "behind-cluster": "after-wait",
   /** Somebody else pushed first, more often than we try. */
   "lost-race": "after-wait",
   /** A hook or a protection rule refused the push. */

@@ -42,6 +42,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "program-missing": "",
   unsupported: "",
   "lost-commit": "push that commit again or sync a newer one",
+  "behind-cluster": "",
   "lost-race": "will retry",
   "push-refused": "",
   "no-signature": "",

@@ -3,6 +3,7 @@ import type { TreeEntry } from "../../../core/manifest/files/source-tree.ts";
 import type { Relation, SourcePort } from "../../../ports/source-port.ts";
 import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";
+import type { GitCommit } from "../store/commit-format.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import type { RemoteClone } from "./clone.ts";
 
@@ -47,7 +48,7 @@ export class RemoteRepository implements SourcePort {
     return await this.#clone.reading(async () => await this.#reader.readText(blob));
   }
 
-  async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
+  async readCommit(commit: string): Promise<GitCommit> {
     return await this.#reading(commit, async () => await this.#reader.readCommit(commit));
   }
 

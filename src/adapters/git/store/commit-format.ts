@@ -8,6 +8,7 @@ export interface GitCommit {
   readonly author: string;
   /** The same of the committer. */
   readonly committer: string;
+  readonly committedAtMs: number;
   readonly message: string;
 }
 
@@ -27,6 +28,7 @@ export function parseGitCommit(bytes: Uint8Array): GitCommit | undefined {
     parents: valuesOf(headers, "parent"),
     author: personOf(headers, "author"),
     committer: personOf(headers, "committer"),
+    committedAtMs: Number(valuesOf(headers, "committer")[0]?.split(" ").at(-2)) * 1_000,
     message: end === -1 ? "" : text.slice(end + 2),
   };
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { confirmReset } from "../../../../src/agent/operations/controls.ts";
 import { SourceError } from "../../../../src/core/base/errors.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -62,4 +63,54 @@ test("a tip that was fetched before the Lease was acquired is dropped", async ()
   source.onRequest = () => setLeader(stack, true);
   await stack.source.fetch();
   expect(stack.source.tip).toBe("");
+});
+
+test("a new leader waits for a mirror that lacks the recorded commit, and warns once", async () => {
+  const standby = await openReplicas();
+  setLeader(standby.stack, true);
+  await sync(standby);
+  await sync(standby);
+  expect(standby.stack.status).toMatchObject({
+    inSync: false,
+    refusals: [{ code: "behind-cluster" }],
+  });
+  expect(standby.warnings.filter((line) => line.includes("--confirm-reset"))).toHaveLength(1);
+  standby.source.commit(standby.newer);
+  await sync(standby);
+  expect([standby.stack.status.inSync, objectWrites(standby)]).toEqual([true, []]);
+});
+
+test.each([
+  { relation: "descendant", tipMs: 2, isApplied: false },
+  { relation: "diverged", tipMs: 1, isApplied: false },
+  { relation: "unknown", tipMs: 1, isApplied: false },
+  { relation: "diverged", tipMs: 2, isApplied: true },
+  { relation: "unknown", tipMs: 2, isApplied: true },
+  { relation: "ancestor", tipMs: 0, isApplied: true },
+])(
+  "a new leader starts from its cached recorded commit, then sees a tip: %j",
+  async ({ relation, tipMs, isApplied }) => {
+    const standby = await openReplicas();
+    const { source, stack, recorded } = standby;
+    source.commit(standby.newer);
+    source.commit(OLD);
+    source.relation = relation;
+    source.readCommit = async (commit) => ({
+      message: "",
+      committedAtMs: commit === recorded ? 1 : tipMs,
+    });
+    setLeader(stack, true);
+    await stack.pass();
+    expect(stack.status.revision).toBe(recorded);
+    await sync(standby);
+    expect([stack.status.inSync, objectWrites(standby).length > 0]).toEqual([isApplied, isApplied]);
+  },
+);
+
+test("only a valid tip can be confirmed", async () => {
+  const { source, stack, recorded } = await openReplicas();
+  expect(await confirmReset(stack, recorded)).toBe(false);
+  await confirmReset(stack, source.commit({ "x.yaml": "kind: [" }));
+  stack.state.invalidate();
+  expect((await stack.state.read()).content.revision).toBe(recorded);
 });

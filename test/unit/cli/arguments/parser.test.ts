@@ -283,6 +283,7 @@ Options:
   --one-pass                run one reconciliation pass and do not wait
   --timeout <duration>      maximum time to wait (default: "1h")
   --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
+  --confirm-reset <commit>  apply this commit even if the cluster records a newer one
   -h, --help                print this help
 
 Global Options:
