@@ -13,7 +13,7 @@ import { openHookSecret } from "./adapters/files/hook-secret.ts";
 import { typedPath } from "./adapters/files/paths.ts";
 import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
-import { openForge, openOffers } from "./adapters/forge/connection.ts";
+import { openForge, openGitHubApp, openOffers } from "./adapters/forge/connection.ts";
 import { NO_REPORT_BRANCH } from "./adapters/git/branches/no-report-branch.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openLedger } from "./adapters/git/branches/report-branch.ts";
@@ -388,5 +388,10 @@ function surroundingsOf(
   configFolder: string,
 ): Parameters<typeof openSource>[1] {
   const token = tokenOf(stack.source);
-  return chooseSurroundings({ config, stack, configFolder }, { ...environment, token, clock });
+  const { githubApp } = stack.source;
+  const surroundings = chooseSurroundings(
+    { config, stack, configFolder },
+    { ...environment, token, clock },
+  );
+  return { ...surroundings, githubApp: githubApp && openGitHubApp(githubApp, surroundings) };
 }
