@@ -124,7 +124,11 @@ function readComponent(part: Json, steps: readonly (string | number)[]): readonl
   const keys = [...READY_COUNTS, ...UPDATED_COUNTS].filter(
     (key) => valueAt(part, key) !== undefined,
   );
-  if (wanted === 0 || keys.length === 0) return [];
+  if (keys.length === 0) return [];
+  if (typeof (valueAt(part, "replicas") ?? 0) !== "number") {
+    return [unreadable([...steps, "replicas"])];
+  }
+  if (wanted === 0) return [];
   const hasReady = keys.some((key) => READY_COUNTS.includes(key));
   return (hasReady ? keys : ["readyReplicas"]).map((key) => {
     const count = numberAt(part, key) ?? 0;
@@ -133,11 +137,20 @@ function readComponent(part: Json, steps: readonly (string | number)[]): readonl
   });
 }
 
+function unreadable(steps: readonly (string | number)[]): Sign {
+  return {
+    meaning: "waiting",
+    message: `${pathText(["status", ...steps])} has an unexpected type`,
+  };
+}
+
 /** Other names for `observedGeneration`. Without a status subresource, writing them would outdate them. */
 export function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return (facts.hasStatusSubresource ? GENERATIONS : []).flatMap((key): Sign[] => {
-    const seen = numberAt(object, "status", key) ?? generation;
+    const value = valueAt(object, "status", key) ?? generation;
+    if (typeof value === "object") return [unreadable([key])];
+    const seen = Number(value);
     return seen < generation
       ? [{ meaning: "waiting", message: `status.${key} is ${seen}, not ${generation}` }]
       : [];

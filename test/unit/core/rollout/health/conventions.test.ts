@@ -86,3 +86,20 @@ test.each([
 ])("the health of %s is unknown: %s", (line, expected) => {
   expect(isHealthUnknown(readingOf(parseState(KIND, line).object))).toBe(expected);
 });
+
+// These fields have free names, so a value of another type is a different field, not a malformed one.
+test.each([
+  ["upgradeInProgress: true", "upgradeInProgress is true"],
+  [
+    "pools: [{replicas: 2, readyReplicas: 2}, {replicas: 2, updatedReplicas: 2}]",
+    "pools[1].readyReplicas is 0 of 2",
+  ],
+  [
+    "server: {replicas: 2, readyReplicas: 2, updatedReplicas: 1}",
+    "server.updatedReplicas is 1 of 2",
+  ],
+  ["server: {replicas: [2], readyReplicas: 2}", "server.replicas has an unexpected type"],
+])("%s holds the gate although Ready is true", (fields, message) => {
+  const { object } = parseState(KIND, `| Ready=True | ${fields}`);
+  expect(briefVerdict(assessHealth(readingOf(object)))).toBe(`NotReady: status.${message}`);
+});
