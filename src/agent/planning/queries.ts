@@ -26,7 +26,7 @@ const EXTENSION_MS = 120_000;
 const GIT_WAIT_MS = 10_000;
 
 export interface QueryParts {
-  readonly source: Pick<SourceTracker, "fetch" | "readEarlier">;
+  readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlier">;
   readonly state: Pick<StateStore, "memberSets">;
   readonly siblings: Pick<Siblings, "refresh">;
   readonly requests: SlowRequests;
@@ -84,8 +84,8 @@ export class Queries {
         earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
         slow,
       ),
-      this.#askSiblings(ofType(questions, "siblings")),
-      this.#askDependents(ofType(questions, "dependents")),
+      this.#askSiblings(ofType(questions, "siblings"), slow),
+      this.#askDependents(ofType(questions, "dependents"), slow),
     ]);
     return {
       answers: [...unanswered, ...answers.flat()].filter((each) => each !== undefined),
@@ -106,12 +106,8 @@ export class Queries {
         }),
       onLate: (answer, durationMs) => {
         // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
-        if (isSuccessfulRead(answer)) {
-          this.#extensions.set(key, {
-            waitMs: 2 * durationMs,
-            untilMs: ports.clock.now() + EXTENSION_MS,
-          });
-        } else this.#late.push(answer);
+        if (isSuccessfulRead(answer)) this.#extendWait(key, durationMs);
+        else this.#late.push(answer);
       },
     });
   }
@@ -125,18 +121,11 @@ export class Queries {
     queries: readonly Query<"manifest-at">[],
     slow: ObjectKey[],
   ): Promise<readonly QueryAnswer[]> {
-    if (queries.length === 0) return [];
-    const keys = queries.map(({ ref }) => objectKey(ref.id));
-    const answers = await this.#parts.requests.run({
-      keys,
+    return this.#askTogether(queries, slow, {
       waitMs: GIT_WAIT_MS,
       send: async () => this.#askGit(queries),
-      onLate: (late) => {
-        for (const each of late) this.#late.push(each);
-      },
+      keepsLate: () => true,
     });
-    if (answers === undefined) for (const key of keys) slow.push(key);
-    return answers ?? [];
   }
 
   async #askGit(queries: readonly Query<"manifest-at">[]): Promise<readonly QueryAnswer[]> {
@@ -160,18 +149,72 @@ export class Queries {
     return answers;
   }
 
-  async #askSiblings(queries: readonly Query<"siblings">[]): Promise<readonly QueryAnswer[]> {
-    if (queries.length > 0) await this.#parts.siblings.refresh();
-    return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
+  async #askSiblings(
+    queries: readonly Query<"siblings">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryAnswer[]> {
+    const { siblings, source } = this.#parts;
+    const revision = source.desired?.revision;
+    return this.#askTogether(queries, slow, {
+      waitMs: GIT_WAIT_MS,
+      send: async () => {
+        await siblings.refresh();
+        return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
+      },
+      // A later commit may have moved the objects.
+      keepsLate: () => source.desired?.revision === revision,
+    });
   }
 
-  async #askDependents(queries: readonly Query<"dependents">[]): Promise<readonly QueryAnswer[]> {
-    const found = await answerDependents(
-      this.#setup,
-      this.#parts.state.memberSets,
-      queries.map(({ ref }) => ref.id),
-    );
-    return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
+  async #askDependents(
+    queries: readonly Query<"dependents">[],
+    slow: ObjectKey[],
+  ): Promise<readonly QueryAnswer[]> {
+    return this.#askTogether(queries, slow, {
+      send: async () => {
+        const found = await answerDependents(
+          this.#setup,
+          this.#parts.state.memberSets,
+          queries.map(({ ref }) => ref.id),
+        );
+        return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
+      },
+      // A late search may close the gate, but not open it.
+      keepsLate: (answer) => answer.ask === "dependents" && answer.value.unseen.length > 0,
+    });
+  }
+
+  /** One request for several objects. If it is slow, they are added to `slow`. A late answer that is not kept is asked for again. */
+  async #askTogether(
+    queries: readonly Question[],
+    slow: ObjectKey[],
+    request: {
+      readonly waitMs?: number;
+      readonly send: () => Promise<readonly QueryAnswer[]>;
+      readonly keepsLate: (answer: QueryAnswer) => boolean;
+    },
+  ): Promise<readonly QueryAnswer[]> {
+    const keys = queries.map(({ ref }) => objectKey(ref.id));
+    const [first] = keys;
+    if (first === undefined) return [];
+    const answers = await this.#parts.requests.run({
+      keys,
+      waitMs: request.waitMs ?? this.#extensions.get(first)?.waitMs,
+      send: request.send,
+      onLate: (late, durationMs) => {
+        for (const answer of late) {
+          if (request.keepsLate(answer)) this.#late.push(answer);
+          else this.#extendWait(answer.object, durationMs);
+        }
+      },
+    });
+    if (answers === undefined) for (const key of keys) slow.push(key);
+    return answers ?? [];
+  }
+
+  #extendWait(key: ObjectKey, durationMs: number): void {
+    const untilMs = this.#setup.ports.clock.now() + EXTENSION_MS;
+    this.#extensions.set(key, { waitMs: 2 * durationMs, untilMs });
   }
 }
 

@@ -2,9 +2,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { ClusterError } from "../../../../src/core/base/errors.ts";
 import { textAt } from "../../../../src/core/object/json.ts";
+import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { versionedDeployment } from "../../../support/manifests/versioned-deployment.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const X = "ConfigMap/shop/x";
@@ -146,6 +148,43 @@ test("a slow delete is sent once and holds no revert", async () => {
   await fake.clock.pass(30_000);
   expect([values(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
   expect(fake.cluster.writes().filter((line) => line.startsWith("delete"))).toHaveLength(1);
+});
+
+test.each([
+  ["is pruned", {}, "11-"],
+  ["has moved there and stays", { "z.yaml": configMapText("z", "1") }, "111"],
+])(
+  "a slow repository of another stack holds no revert, and the orphan %s",
+  async (_, theirs, end) => {
+    const source = new FakeSource();
+    const fake = openFakeStack({ sibling: { name: "other", source } });
+    fake.source.commit(files("1"));
+    runFakeStack(fake);
+    await fake.clock.pass(10_000);
+    source.commit({ "other.yaml": configMapText("other", "1"), ...theirs });
+    source.onRequest = async (line) => (line === "tip" ? pause(fake.clock, 60_000) : undefined);
+    fake.source.commit({ ...files("1"), "z.yaml": "" });
+    await fake.clock.pass(1_000);
+    edit(fake, "y");
+    await fake.clock.pass(12_000);
+    const early = [values(fake), ...(await inSync(fake))];
+    await fake.clock.pass(60_000);
+    expect([...early, values(fake)]).toEqual(["111", false, false, end]);
+  },
+);
+
+test("a slow search for dependents holds only the downgrade", async () => {
+  const fake = await openSynced();
+  fake.source.commit({ ...files("1"), "db.yaml": versionedDeployment("db", "2.0.0") });
+  await fake.clock.pass(10_000);
+  fake.cluster.requests.length = 0;
+  delay(fake, "list ConfigMap", 30_000);
+  fake.source.commit({ ...files("2"), "db.yaml": versionedDeployment("db", "1.0.0") });
+  await fake.clock.pass(10_000);
+  expect(values(fake)).toBe("222");
+  expect(fake.cluster.writes().join()).not.toContain("/db");
+  await fake.clock.pass(60_000);
+  expect(fake.cluster.writes().join()).toContain("/db");
 });
 
 test("a slow Event holds no revert", async () => {
