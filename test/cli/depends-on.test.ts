@@ -97,6 +97,7 @@ describeReal("stacks[].dependsOn", () => {
 
   test.concurrent("a downgrade in lockstep runs in reverse instead of blocking both stacks", async (context) => {
     const { place, run } = await open(context);
+    const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {
       await place.commit({
         "infra/db.yaml": versionedDeployment("db", version),
@@ -105,7 +106,7 @@ describeReal("stacks[].dependsOn", () => {
         }),
       });
       const sync = await run("sync", "--timeout", "20s");
-      context.expect(sync.code, sync.stdout).toBe(0);
+      expect(sync.code, sync.stdout).toBe(0);
     }
   });
 });

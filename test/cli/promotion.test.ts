@@ -52,8 +52,9 @@ describeReal("Promotion through Gitea", () => {
             `the promotion is ${state}`,
             async () => {
               const [status] = (await (await fetch(`${place.page}/status.json`)).json()).stacks;
-              if (status.promotion?.commit === commit && status.promotion.state === state)
+              if (status.promotion?.commit === commit && status.promotion.state === state) {
                 return status.promotion;
+              }
               throw new Error(JSON.stringify(status));
             },
             { timeoutMs: 40_000 },
@@ -133,6 +134,7 @@ describeReal("Promotion through Gitea", () => {
 
   test.concurrent("a hotfix on the target branch is kept, and promotion resumes once it is merged back", async (context) => {
     const { repository, person, openCluster, bump } = await openRepository(context);
+    const { expect } = context;
     const hotfix = await person.commitFiles(repository, {
       branch: "production",
       files: { "fix.md": "fix" },
@@ -140,10 +142,10 @@ describeReal("Promotion through Gitea", () => {
     const commit = await bump("main", "1.0.0");
     const staging = await openCluster("staging", "main", { promote: { branch: "production" } });
     staging.start();
-    context
-      .expect((await staging.promotion(commit, "failed")).reason)
-      .toContain("cannot fast-forward production");
-    context.expect(await person.tipOf(repository, "production")).toBe(hotfix);
+    expect((await staging.promotion(commit, "failed")).reason).toContain(
+      "cannot fast-forward production",
+    );
+    expect(await person.tipOf(repository, "production")).toBe(hotfix);
 
     await person.ask("POST", `/repos/${repository}/pulls`, {
       head: "production",
@@ -153,7 +155,7 @@ describeReal("Promotion through Gitea", () => {
     await person.merge(repository, 1);
     const merged = await person.tipOf(repository, "main");
     await staging.promotion(merged, "promoted");
-    context.expect(await person.tipOf(repository, "production")).toBe(merged);
+    expect(await person.tipOf(repository, "production")).toBe(merged);
   }, 120_000);
 
   test.concurrent("a promotion pull request holds only commits that were healthy", async (context) => {

@@ -53,10 +53,12 @@ export async function waitForCommit(
       onProgress({ status, hasCommit, isRolledOut });
       if (isRolledOut) return;
     } catch (error) {
-      if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code))
+      if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code)) {
         throw error;
-      if (error.message !== warning && !signal.aborted)
+      }
+      if (error.message !== warning && !signal.aborted) {
         log.warn(error.message, { stack, code: error.code });
+      }
       warning = error.message;
     }
     await pause(clock, POLL_MS, signal);

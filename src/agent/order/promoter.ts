@@ -64,8 +64,9 @@ export class Promoter {
   /** Called after each pass, so that trouble between two checks is not missed. */
   notePass(): void {
     if (this.#healthy === undefined) return;
-    if (findObstacle(this.#parts.status, this.#healthy.commit) !== undefined)
+    if (findObstacle(this.#parts.status, this.#healthy.commit) !== undefined) {
       this.#healthy = undefined;
+    }
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -106,7 +107,10 @@ export class Promoter {
       const dueAtMs = this.#healthy.sinceMs + target.afterMs;
       if (nowMs < dueAtMs) return { state: "waiting", dueAt: formatTime(dueAtMs) };
       if (nowMs < this.#retryAtMs && this.#status?.commit === commit) return undefined;
-      return await this.#promote(target, commit);
+      return await this.#promote(target, commit).finally(() => {
+        // The passes kept watching, so a slow push does not start the time again.
+        if (this.#healthy !== undefined) this.#healthy.seenAtMs = clock.now();
+      });
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       const askedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
@@ -143,8 +147,9 @@ export class Promoter {
       return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
     }
     const isMerged = await git.contains(branch, commit);
-    if (isMerged === undefined)
+    if (isMerged === undefined) {
       throw new SourceError("not-found", `the branch ${branch} does not exist; create it`);
+    }
     if (isMerged) return { state: "promoted" };
     const forge = setup.ports.offers?.forge;
     // A pull request from the source branch would grow by commits that have not been tested.
@@ -163,8 +168,9 @@ export class Promoter {
     const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
     const found = await forge.findPullRequest({ head, base });
     if (found?.body.includes(commit) === true) return found.url;
-    if (found?.state !== "open")
+    if (found?.state !== "open") {
       return (await forge.createPullRequest({ head, base, ...content })).url;
+    }
     await forge.updatePullRequest(found.number, content);
     return found.url;
   }

@@ -50,7 +50,8 @@ export class StatusTracker {
   }
 
   /** Continues from a stored status, which says since when each condition has held. */
-  restore({ rollout: _, ...stored }: StackStatus): void {
+  restore(status: StackStatus): void {
+    const { rollout: _, ...stored } = status;
     this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 

@@ -68,8 +68,9 @@ function describeResult({ status, hasCommit, isRolledOut }: WaitProgress): strin
   const revision = shortCommit(status.revision);
   if (isRolledOut) return `is rolled out (active revision ${revision})`;
   if (hasCommit) return "did not finish rolling out in time";
-  if (status.watch === undefined)
+  if (status.watch === undefined) {
     return "is not known to be rolled out: the cluster did not answer in time";
+  }
   return status.revision === ""
     ? "is not rolled out: the stack has no active revision"
     : `is not rolled out: it was not found in the history of the active revision ${revision}`;

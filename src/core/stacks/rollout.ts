@@ -3,6 +3,7 @@ import { shortCommit } from "../base/text.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled } from "../documents/status-predicates.ts";
 import type { Graph } from "../graph/model/edge.ts";
+import { nameObjects } from "../messages/objects.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import type { StackWait } from "../plan/model/look.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../rollout/verdict.ts";
@@ -76,29 +77,34 @@ type Explanation = readonly [ReasonCode, string];
 
 function explainUnstarted({ status, tip, isAttended }: Dependency): Explanation {
   const commit = shortCommit(tip);
-  if (status.tip === tip && status.problems.length > 0)
+  if (status.tip === tip && status.problems.length > 0) {
     return ["Refused", `its commit ${commit} is invalid`];
+  }
   // These say nothing about the rollout once the stack has been planned, because they include errors of the forge.
   const error =
     status.rollout === undefined ? status.refusals.find(({ id }) => id === "") : undefined;
-  if (error !== undefined && error.code !== "throttled")
+  if (error !== undefined && error.code !== "throttled") {
     return ["Unreadable", `its last pass failed (${error.code})`];
+  }
   if (!isAttended) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
   return ["NotObserved", `it has not reported on ${commit} yet`];
 }
 
 function explainUnfinished({ status, tip, isAttended, isVisible }: Dependency): Explanation {
   const commit = shortCommit(tip);
-  if (status.suspended !== undefined)
+  if (status.suspended !== undefined) {
     return ["Stalled", `it is suspended, and has not rolled out ${commit}`];
+  }
   const open = status.objects.filter((each) => !isSettled(each));
   const first = open.find(({ phase }) => phase === "Stalled") ?? open[0];
-  const detail = first === undefined || !isVisible ? "" : ` (${first.id})`;
+  const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
   // A stored status that is too large lists no objects.
-  if (status.objects.length > 0 && isAtRest(status))
+  if (status.objects.length > 0 && isAtRest(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
-  if (!isAttended)
+  }
+  if (!isAttended) {
     return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
+  }
   return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
 }
 

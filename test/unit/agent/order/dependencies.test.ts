@@ -83,11 +83,13 @@ describe.each(["this process", "another replica"])("a dependency in %s", (where)
   ])("holds changes and prunes, but not reverts, while its commit is %s", async (fault, reason) => {
     const { apps, infra, cluster, clock, commit, loops, reasons, writes } = await start(where);
     commit("2");
-    if (fault === "invalid")
+    if (fault === "invalid") {
       infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
+    }
     if (fault === "unreachable") infra.source.refusal = new SourceError("unreachable", "down");
-    if (fault === "slow")
+    if (fault === "slow") {
       infra.source.onRequest = async () => new Promise((resolve) => clock.after(30_000, resolve));
+    }
     cluster.onRequest = (line) => {
       if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
     };
@@ -117,6 +119,16 @@ describe.each(["this process", "another replica"])("a dependency in %s", (where)
     await clock.pass(120_000);
     expect([...cluster.requests, ...infra.source.requests]).toEqual([]);
   });
+});
+
+test("a dependency that waits for a held object is reported as a cycle", async () => {
+  const { infra, clock, commit, reasons } = await start("this process");
+  commit("2");
+  infra.source.commit({
+    "db.yaml": configMapText("db", "2", "{ lockstep.dev/after: ConfigMap/shop/only-2 }"),
+  });
+  await clock.pass(10_000);
+  expect(reasons()).toEqual(["Stack/infra Cycle"]);
 });
 
 test("the stored status of a dependency without a leader is not trusted", async () => {

@@ -1,0 +1,56 @@
+import { expect, onTestFinished, test } from "vitest";
+import { waitForCommit } from "../../../../src/agent/operations/wait.ts";
+import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
+import { ClusterError } from "../../../../src/core/base/errors.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+
+async function openSynced() {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  runFakeStack(fake);
+  await fake.clock.pass(5_000);
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  const seen: boolean[] = [];
+  async function wait(commit: string): Promise<void> {
+    await waitForCommit(fake.stack.setup, {
+      commit,
+      signal: ended.signal,
+      onProgress: ({ isRolledOut }) => seen.push(isRolledOut),
+    });
+  }
+  return { ...fake, seen, wait };
+}
+
+test.each([
+  ["ancestor", true],
+  ["descendant", false],
+  ["diverged", false],
+  ["unknown", false],
+] as const)(
+  "a commit whose relation to the active revision is %s counts as rolled out: %s",
+  async (relation, isRolledOut) => {
+    const { source, clock, seen, wait } = await openSynced();
+    source.relation = relation;
+    void wait("a".repeat(40));
+    await clock.pass(3_000);
+    expect(seen.at(-1)).toBe(isRolledOut);
+  },
+);
+
+test("an outage is retried, and rejected credentials are not", async () => {
+  const { cluster, source, clock, seen, wait } = await openSynced();
+  cluster.onRequest = async () => Promise.reject(new ClusterError("unauthorized", "no"));
+  await expect(wait(source.tip)).rejects.toMatchObject({ code: "unauthorized" });
+  cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
+  void wait(source.tip);
+  await clock.pass(3_000);
+  cluster.onRequest = () => undefined;
+  await clock.pass(2_000);
+  expect(seen).toEqual([true]);
+});
+
+test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])("%s is rejected", (line) => {
+  expect(parseArguments(line.split(" "), "0")).toMatchObject({ problems: [{ where: "--commit" }] });
+});
