@@ -2,6 +2,7 @@ import { SourceError } from "../../core/base/errors.ts";
 import type { DriftReport } from "../../core/documents/drift-report.ts";
 import type { DriftStatus } from "../../core/documents/status-document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
+import { parseJson } from "../../core/object/json.ts";
 import { parseReport } from "../../core/report/json-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
@@ -136,7 +137,7 @@ export class ReportPublisher {
     if (this.#branch !== undefined) return;
     const { json, markdown } = reportPaths(this.#place);
     this.#files = await this.#context.setup.ports.ledger.readFiles([json, markdown]);
-    this.#branch = { report: parseReport(parseJson(this.#files.get(json))) };
+    this.#branch = { report: parseReport(parseJson(this.#files.get(json) ?? "")) };
   }
 
   async #commit({
@@ -206,13 +207,4 @@ export class ReportPublisher {
 /** Whether the queue has drift that was reverted or went away. */
 function holdsPast({ passed, present = [] }: ReportDecision["queue"]): boolean {
   return passed.length > 0 || present.some(({ action }) => action === "reverted");
-}
-
-/** People can edit the report branch, so invalid JSON counts as no report. */
-function parseJson(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? "");
-  } catch {
-    return undefined;
-  }
 }

@@ -6,7 +6,7 @@ import type { Drift, DriftAction } from "../../drift/drift.ts";
 import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
 import { explainFight } from "../../messages/drift.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
-import { resolvePath } from "../../ownership/fields/resolution.ts";
+import { valueIn } from "../../ownership/fields/resolution.ts";
 import { isPersonLike } from "../../ownership/rules/field-managers.ts";
 import { isLeftAlone } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
@@ -92,11 +92,6 @@ function againstGit(found: FoundDrift, item: ObjectCase): FoundDrift {
 /** What Git says by now of an object that nobody writes; `undefined`: it is written, or was applied as Git says. */
 function gitOfLeft(item: ObjectCase): JsonObject | undefined {
   return isLeftAlone(item) && item.isPending ? item.manifest.body : undefined;
-}
-
-function valueIn(body: JsonObject, place: FoundDrift["place"]): Json | undefined {
-  const said = resolvePath(body, place);
-  return said.kind === "found" ? said.value : undefined;
 }
 
 function classOf(desired: Json | undefined, live: Json | undefined): Drift["class"] {
