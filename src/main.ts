@@ -20,7 +20,7 @@ import { openLedger } from "./adapters/git/branches/report-branch.ts";
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import type { openSource } from "./adapters/git/source.ts";
+import { openSource } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { chooseSurroundings, seedExample } from "./adapters/git/surroundings.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
@@ -33,6 +33,8 @@ import { Receiver } from "./adapters/notifications/receiver.ts";
 import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
+import { type PreviewPorts } from "./agent/previews/planner.ts";
+import { PreviewPublisher } from "./agent/previews/publisher.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/siblings/registry.ts";
@@ -49,6 +51,7 @@ import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
 import type { Problem } from "./core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
+import { type PullRequestConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/base/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
 import type { SourcePort } from "./ports/source-port.ts";
@@ -306,7 +309,35 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
         siblingPreview(sibling, to),
       ),
   });
-  return { stack: new Reconciler(setup, registry), lease };
+  const reconciler = new Reconciler(setup, registry);
+  const { previews } = stack;
+  return {
+    stack: reconciler,
+    lease,
+    openPreviews:
+      previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(to, previews))),
+  };
+}
+
+/** Previews have clones and downloads of their own, so that the sync neither waits for them nor reads what they fetched. */
+function openPreviewPorts(
+  { config, stack, configFolder }: StackToOpen,
+  forge: PullRequestConfig,
+): PreviewPorts {
+  const { workDir } = surroundingsOf(config, stack, configFolder);
+  function apart(each: StackConfig): Parameters<typeof openSource>[1] {
+    return {
+      ...surroundingsOf(config, each, configFolder),
+      workDir: resolve(workDir, "previews", each.name),
+    };
+  }
+  return {
+    forge: openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
+    ledger: NO_REPORT_BRANCH,
+    // Often only the merge is signed, and a pull request is untrusted either way.
+    openSource: (each) => openSource({ ...each.source, verify: undefined }, apart(each)),
+    openRenderers: (each) => openRenderers(each, { ...apart(each), isUnmerged: true }, process.env),
+  };
 }
 
 function openReceivers({ config, stack, configFolder }: StackToOpen): readonly Receiver[] {
