@@ -39,6 +39,8 @@ const lookupFs = {
 /** Reads the objects of one Git folder. */
 export class ObjectStore {
   readonly gitdir: string;
+  /** Reads in progress. After a push, every stack of the repository reads the same commit and root tree. */
+  readonly #reading = new Map<string, Promise<GitObject | undefined>>();
   #cache: object = {};
   #servedBytes = 0;
 
@@ -62,6 +64,15 @@ export class ObjectStore {
    * @throws {DamagedStoreError} when it is there but does not check out.
    */
   async find(oid: string): Promise<GitObject | undefined> {
+    const shared = this.#reading.get(oid);
+    // A fetch may have added the object since that read began.
+    if (shared !== undefined) return (await shared) ?? this.#load(oid);
+    const own = this.#load(oid).finally(() => this.#reading.delete(oid));
+    this.#reading.set(oid, own);
+    return own;
+  }
+
+  async #load(oid: string): Promise<GitObject | undefined> {
     // A packed object needs no asynchronous I/O, so timers would starve during a large checkout.
     await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
