@@ -193,8 +193,9 @@ export class SourceTracker {
     if (before === "" || before === commit) return undefined;
     const hold = this.#hold;
     // Searching for a missing commit is too costly to repeat in each pass.
-    if (hold?.error.code === "behind-cluster" && hold.before === before && hold.commit === commit)
+    if (hold?.error.code === "behind-cluster" && hold.before === before && hold.commit === commit) {
       return hold.error;
+    }
     try {
       return await this.#checkRewrite(before, commit);
     } catch (error) {

@@ -18,8 +18,9 @@ export function findPullRequestFaults(
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
     const mine = branches[index];
-    if (section === undefined || mine === undefined)
+    if (section === undefined || mine === undefined) {
       return isPreviewed(stack) ? findPreviewFaults(stack, index) : findAppFaults(stack, index);
+    }
     return [
       ...findForgeFaults(stack, index),
       ...(isPreviewed(stack) ? findPreviewFaults(stack, index) : []),
@@ -88,8 +89,9 @@ function findAppFaults(stack: Json, index: number): readonly PullRequestFault[] 
     return [{ path, what: `stacks[${index}].source.githubApp ${what}`, expected }];
   }
   if (!hasSourceKey(stack, "githubApp")) return [];
-  if (hasSourceKey(stack, "tokenFile", "tokenEnv"))
+  if (hasSourceKey(stack, "tokenFile", "tokenEnv")) {
     return fault("cannot be combined with a token in source", "only one of them");
+  }
   const { forge, api, repository } = addressOf(stack);
   if (forge !== "github") return fault("works only with GitHub", "a token instead");
   if (objectAt(stack, "reports", "pullRequest") !== undefined) return [];

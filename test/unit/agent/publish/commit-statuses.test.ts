@@ -15,13 +15,13 @@ function open() {
   return {
     forge,
     states: () => forge.statuses.map((line) => line.split(" ", 2).join(" ")),
-    restart(recorded: string) {
+    restart: (recorded: string) => {
       publisher.stop();
       publisher = new CommitStatusPublisher(context);
       publisher.restore(recorded);
     },
     /** Publishes a status, then lets 61 seconds pass. */
-    async show(revision: string, phase: string, more = {}) {
+    show: async (revision: string, phase: string, more = {}) => {
       const objects = [objectStatus("Deployment.apps/shop/web", { phase })];
       context.status = stackStatus({
         revision,
@@ -36,7 +36,7 @@ function open() {
       await publisher.settle();
     },
     /** Rejects the statuses of commit `a`. */
-    reject(status: number, headers = {}) {
+    reject: (status: number, headers = {}) => {
       const accept = forge.setCommitStatus.bind(forge);
       const seen = { attempts: 0 };
       forge.setCommitStatus = async (commit, posted) => {
@@ -54,8 +54,9 @@ function open() {
 
 test("success is final, also after a restart", async () => {
   const { show, states, restart } = open();
-  for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"])
+  for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"]) {
     await show("a", phase);
+  }
   restart("a");
   await show("a", "Stalled");
   await show("b", "Ready");
@@ -64,8 +65,9 @@ test("success is final, also after a restart", async () => {
 
 test("a commit that keeps flapping leaves room for its outcome", async () => {
   const { show, states } = open();
-  for (let round = 0; round < 120; round += 1)
+  for (let round = 0; round < 120; round += 1) {
     await show("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
+  }
   await show("a", "Ready");
   expect(states().slice(99)).toEqual(["a failure", "a success"]);
 });
