@@ -12,6 +12,7 @@ import type {
   DryRunAnswer,
   EarlierManifest,
   FoundDependents,
+  ListedPods,
   ProbeAnswer,
 } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
@@ -33,6 +34,7 @@ export type QueryAnswer = { readonly object: ObjectKey } & (
   | { readonly ask: "source"; readonly value: SourceReading }
   | { readonly ask: "dependents"; readonly value: FoundDependents }
   | { readonly ask: "siblings" }
+  | { readonly ask: "pods"; readonly key: string; readonly value: ListedPods }
   | { readonly ask: "at-version"; readonly key: string; readonly value: Sighting }
   | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunAnswer }
   | { readonly ask: "probe"; readonly key: string; readonly value: ProbeAnswer }
@@ -42,7 +44,7 @@ export type QueryAnswer = { readonly object: ObjectKey } & (
 export type Query<Type extends Question["ask"]> = Extract<Question, { readonly ask: Type }>;
 
 export type ClusterQuery = Query<
-  "object" | "at-version" | "source" | "rollout" | "dry-run" | "probe"
+  "object" | "at-version" | "source" | "rollout" | "pods" | "dry-run" | "probe"
 >;
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
@@ -77,6 +79,8 @@ export async function queryCluster(
     }
     case "at-version":
       return { ask, object, key: query.key, value: await read(ref, cluster) };
+    case "pods":
+      return { ask, object, key: query.key, value: await listPods(query.key, cluster) };
     case "dry-run":
       return { ask, object, key: query.key, value: await dryRun(query, cluster) };
     case "probe":
@@ -141,6 +145,21 @@ async function readPods(
     hasReplicaSets ? cluster.list({ ...selection, apiVersion: "apps/v1", kind: "ReplicaSet" }) : [],
   ]);
   return { pods, replicaSets };
+}
+
+async function listPods(namespace: string, cluster: ClusterPort): Promise<ListedPods> {
+  try {
+    return await cluster.list({
+      apiVersion: "v1",
+      kind: "Pod",
+      namespace,
+      labelSelector: "",
+      name: "",
+    });
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return "unreadable";
+  }
 }
 
 export async function dryRun(

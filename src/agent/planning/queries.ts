@@ -65,7 +65,7 @@ export class Queries {
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singles = [
       ...(isBatch ? [] : reads),
-      ...ofType(questions, "at-version", "source", "rollout", "dry-run", "probe"),
+      ...ofType(questions, "at-version", "source", "rollout", "pods", "dry-run", "probe"),
     ];
     const slow: ObjectKey[] = [];
     const held = new Set(this.#parts.requests.heldKeys);
@@ -232,6 +232,7 @@ function asUnreachable({ ask, ref, commit, digest }: Query<"manifest-at">): Quer
 }
 
 function isSuccessfulRead(answer: QueryAnswer): boolean {
+  if (answer.ask === "pods") return answer.value !== "unreadable";
   if (answer.ask === "source") return answer.value.sighting.kind !== "unreadable";
   return answer.ask === "object" && answer.value.kind !== "unreadable";
 }

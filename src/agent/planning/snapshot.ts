@@ -7,6 +7,7 @@ import {
   type FoundDependents,
   type Hearing,
   isPreflightKey,
+  type ListedPods,
   type Look,
   type ProbeAnswer,
   RECREATION,
@@ -35,6 +36,7 @@ type KeyedParts = Pick<
   | "dryRuns"
   | "probes"
   | "versions"
+  | "pods"
   | "memory"
 >;
 
@@ -51,6 +53,7 @@ export class Snapshot {
   readonly #versions = new Answers<string, Sighting>(this.#markChanged);
   readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
+  readonly #pods = new Map<string, ListedPods>();
   readonly #heard = new Map<ObjectKey, Hearing>();
   readonly #sightings = new Map<ObjectKey, Sighting>();
   readonly #readings = new Map<ObjectKey, RolloutReading>();
@@ -71,6 +74,7 @@ export class Snapshot {
       dryRuns: this.#dryRuns.values,
       probes: this.#probes.values,
       versions: this.#versions.values,
+      pods: this.#pods,
       memory: this.memory.entries,
     };
   }
@@ -89,7 +93,8 @@ export class Snapshot {
       if (heard?.isNow === true) this.#heard.set(key, { ...heard, isNow: false });
       this.#changed.add(key);
     }
-    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents]) each.clear();
+    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods])
+      each.clear();
   }
 
   takeChanged(): Set<ObjectKey> {
@@ -121,6 +126,9 @@ export class Snapshot {
         break;
       case "siblings":
         this.#heard.set(object, { atMs: nowMs, isNow: true });
+        break;
+      case "pods":
+        this.#pods.set(answer.key, answer.value);
         break;
       case "source":
         break;

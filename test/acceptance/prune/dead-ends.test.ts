@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../src/core/object/json.ts";
-import { freshGroup, serveKind } from "../../support/cluster/custom-kinds.ts";
+import { freshGroup, reportReady, serveKind } from "../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -10,6 +10,7 @@ import {
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
+import { operate, writeStatus } from "../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
@@ -107,6 +108,42 @@ describeReal("Pruning without dead ends", () => {
     await passUntil(stack, "the Ingress is pruned", ({ orphans }) => orphans.length === 0);
     expect(await findLive(stack, ingress("admin"))).toBeUndefined();
   });
+
+  test.concurrent.for([
+    { pods: "no pods", held: ["named"] },
+    { pods: "an older pod", held: ["mounted", "named", "backend"] },
+  ])(
+    "an unready custom resource with $pods holds only $held",
+    async ({ pods, held }, { onTestFinished }) => {
+      const queue = await serveKind("Queue", freshGroup(), { hasStatus: true });
+      const stack = await openTestStack({ whenDone: onTestFinished });
+      const changed = queue("orders", { size: 2 });
+      const maps = ["mounted", "named", "unrelated"].map((name) => settings(name, {}));
+      const dropped = [...maps, service("backend"), ingress("admin")];
+      const staying = ["a", "b", "c", "d"].map((name) => settings(name, {}));
+      await commitOnly(stack, queue("orders", { config: "named" }), ...dropped, ...staying);
+      await stack.pass();
+      const owner = await reportReady(targetIn(stack.namespace, changed));
+      await stack.sync();
+      if (pods !== "no pods") {
+        const volumes = [{ name: "config", configMap: { name: "mounted" } }];
+        await operate(owner, deployment("orders-broker", { pod: { volumes } }));
+        await eventually(
+          "its pod exists",
+          async () =>
+            (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))[0],
+        );
+      }
+      await writeStatus(stack, changed, "| Ready=False");
+      await commitOnly(stack, changed, ...staying);
+      await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);
+      await passes(stack, 2);
+      const live = await Promise.all(dropped.map(async (each) => findLive(stack, each)));
+      expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
+      await reportReady(targetIn(stack.namespace, changed));
+      expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    },
+  );
 
   test.concurrent("a stuck rollout keeps what its older pods use", async ({ onTestFinished }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });

@@ -6,6 +6,7 @@ import type { Sighting } from "../../../src/core/object/sighting.ts";
 import type {
   DryRunAnswer,
   FoundDependents,
+  ListedPods,
   Look,
   ProbeAnswer,
 } from "../../../src/core/plan/model/look.ts";
@@ -27,6 +28,7 @@ export interface Answers {
   /** By the question's line (`ask preflight ConfigMap/shop/a`): the code with which a dry run is refused. */
   readonly refuse?: Readonly<Record<string, string>>;
   readonly probe?: ProbeAnswer;
+  readonly pods?: ListedPods;
   /** The object at another API version. */
   readonly atVersion?: Sighting;
   /** What the other stacks have when they are asked. */
@@ -84,9 +86,12 @@ function answer(look: Look, question: Question, answers: Answers): Look {
 
 function answerKeyed(
   look: Look,
-  question: Extract<Question, { readonly ask: "dry-run" | "probe" | "at-version" }>,
+  question: Extract<Question, { readonly ask: "dry-run" | "probe" | "at-version" | "pods" }>,
   answers: Answers,
 ): Look {
+  if (question.ask === "pods") {
+    return { ...look, pods: new Map(look.pods).set(question.key, answers.pods ?? []) };
+  }
   if (question.ask === "at-version") return answerVersion(look, question.key, answers);
   if (question.ask === "probe") return answerProbe(look, question, answers);
   const given = dryRun(look, question, answers);

@@ -125,6 +125,8 @@ export interface Look {
   readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
   /** What single writes made of objects while they were watched; without the field nothing was seen. */
   readonly edits?: ReadonlyMap<ObjectKey, SeenHistory>;
+  /** Answers to `pods`, by namespace. Only pruning reads them. */
+  readonly pods?: ReadonlyMap<string, ListedPods>;
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
@@ -343,3 +345,5 @@ export function isOrphanGone(
 ): boolean {
   return orphans.some((key) => look.sightings.get(key)?.kind !== "present");
 }
+
+export type ListedPods = readonly JsonObject[] | "unreadable";

@@ -27,6 +27,8 @@ export type Question =
   | { readonly ask: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET and a fresh LIST of its pods. */
   | { readonly ask: "rollout"; readonly ref: ObjectRef }
+  /** A fresh LIST of the pods in the namespace `key`, which may still run an earlier spec of the object. */
+  | { readonly ask: "pods"; readonly ref: ObjectRef; readonly key: string }
   /** A dry-run apply of the intent onto what is live. */
   | {
       readonly ask: "dry-run";

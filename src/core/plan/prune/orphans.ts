@@ -42,7 +42,7 @@ interface PruneScene extends Needs {
   readonly stop: string | undefined;
   readonly brake: string | undefined;
   /** Something of the stack is under way; looked for once, when an orphan is free to go otherwise. */
-  readonly unsettled: (orphan: ObjectKey) => string | undefined;
+  readonly unsettled: (key: ObjectKey, orphan: JsonObject) => string | undefined;
   /** `findKnotFirsts`, at the first orphan that waits for somebody. */
   readonly firsts: () => ReadonlySet<ObjectKey>;
 }
@@ -84,10 +84,13 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
     stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem ?? findHookHold(world),
-    unsettled: (key) =>
+    unsettled: (key, orphan) =>
       successors.has(key)
-        ? findUnsettled(world, findHeldBehind(world, [...byKey.keys(), ...successors.values()]))
-        : unsettled(),
+        ? findUnsettled(
+            world,
+            findHeldBehind(world, [...byKey.keys(), ...successors.values()]),
+          )(orphan)
+        : unsettled()(orphan),
     brake: findBrake(going, world),
   };
 }
@@ -194,7 +197,7 @@ function findBefore(key: ObjectKey, { keys }: OrphanKnot, scene: PruneScene): re
 }
 
 function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
-  const { stop, brake, unsettled, world } = scene;
+  const { stop, brake, world } = scene;
   if (stop !== undefined) return { reason: stop };
   if (findActiveTask(key, world) !== undefined) return { reason: "the hook is still running" };
   if (brake !== undefined) {
@@ -207,7 +210,7 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
     findUnlistable(key, scene) ??
     findBackOff(key, scene) ??
     findStackHold(ref, world) ??
-    unsettled(key);
+    findUnsettledUse(key, scene);
   return reason === undefined ? findUnheard(ref, world) : { reason };
 }
 
@@ -216,6 +219,14 @@ function findStackHold(ref: ObjectRef, world: World): string | undefined {
   if (blockers === undefined) return "checking the stacks that it depends on";
   const [first] = blockers;
   return first && `waits for Stack/${first.to.name}: ${first.have}`;
+}
+
+/** The members of a cycle are deleted together, so a use of one holds them all. */
+function findUnsettledUse(key: ObjectKey, scene: PruneScene): string | undefined {
+  return membersOf(key, scene)
+    .flatMap((each) => scene.orphans.get(each) ?? [])
+    .map(({ object }) => scene.unsettled(key, object))
+    .find((reason) => reason !== undefined);
 }
 
 /** What was known of a kind before its lists were refused is good for holding alone: it, and those that go together with it. */

@@ -75,7 +75,7 @@ function findNamed(
 }
 
 /** What a pod may use of its namespace while its workload's template does not name it any more. */
-const USED_BY_PODS: ReadonlySet<string> = new Set([
+export const USED_BY_PODS: ReadonlySet<string> = new Set([
   "ConfigMap",
   "PersistentVolumeClaim",
   "Secret",

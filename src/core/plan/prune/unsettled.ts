@@ -1,3 +1,4 @@
+import type { JsonObject } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
@@ -5,6 +6,7 @@ import { isSameVersion } from "../../rollout/versions/version.ts";
 import { isFresh, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
+import { mayUseOrphan } from "./unready-resources.ts";
 
 /**
  * A workload or custom object whose change is not rolled out may still use what Git dropped together with the reference to it:
@@ -12,17 +14,32 @@ import { isBlocked } from "../model/plan.ts";
  * are asked for in one round, once the cache knows of nothing any more.
  *
  * @param waiting Objects whose change waits for a delete, and so cannot hold it.
- * @returns what every orphan waits for.
+ * @returns what an orphan waits for.
  */
-export function findUnsettled(world: World, waiting: ReadonlySet<ObjectPlan>): string | undefined {
+export function findUnsettled(
+  world: World,
+  waiting: ReadonlySet<ObjectPlan>,
+): (orphan: JsonObject) => string | undefined {
   const running = world
     .findPlans(runsSomething)
     .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
   const moving = running.find((plan) => !isAtRest(plan, world));
-  const [unsettled] = moving === undefined ? findUnread(running, world) : [moving];
-  return unsettled === undefined
-    ? undefined
-    : `waits for ${objectKey(unsettled.ref.id)}, which may use it until its rollout completes`;
+  const changed = running.filter((plan) => isOnlyUnready(plan, world) && mayBeBehind(plan, world));
+  let unread: readonly ObjectPlan[] | undefined;
+  return (orphan) => {
+    // Not `find`: all resources ask their queries in one round.
+    let holders: readonly ObjectPlan[] =
+      moving === undefined ? changed.filter((plan) => mayUseOrphan(plan, orphan, world)) : [moving];
+    if (holders.length === 0) {
+      unread ??= findUnread(running, world);
+      holders = unread;
+    }
+    const [holder] = holders;
+    return (
+      holder &&
+      `waits for ${objectKey(holder.ref.id)}, which may use it until its rollout completes`
+    );
+  };
 }
 
 /** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */
@@ -63,13 +80,18 @@ function isAtRest(plan: ObjectPlan, world: World): boolean {
   return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, world);
 }
 
-/** Applied and unhealthy, with nothing older running: its live spec names all that it uses. */
+function mayBeBehind({ ref }: ObjectPlan, { look }: World): boolean {
+  const reading = look.readings.get(objectKey(ref.id));
+  return reading !== undefined && mayRunOlderSpec(reading);
+}
+
+/** Applied and unhealthy, with nothing older known to run. For a custom resource, `mayUseOrphan` looks closer. */
 function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: World): boolean {
   if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
   const reading = look.readings.get(objectKey(ref.id));
   return (
     reading !== undefined &&
-    !mayRunOlderSpec(reading) &&
+    (!isBuiltInKind(reading.object) || !mayRunOlderSpec(reading)) &&
     version.running.every((each) => isSameVersion(each, version.declared ?? each))
   );
 }

@@ -109,7 +109,7 @@ function controllerOf(body: JsonObject): Json | undefined {
   );
 }
 
-function isFinished(pod: JsonObject): boolean {
+export function isFinished(pod: JsonObject): boolean {
   const phase = textAt(pod, "status", "phase");
   return phase === "Succeeded" || phase === "Failed";
 }

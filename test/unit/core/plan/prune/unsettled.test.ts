@@ -65,3 +65,62 @@ test("O19: what is made again as an earlier commit had it may use what that one 
     `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
   ]);
 });
+
+function pod(name: string, spec: JsonObject = {}, phase = "Running"): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, namespace: "shop" },
+    spec,
+    status: { phase },
+  };
+}
+
+const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
+
+test.each([
+  ["no pods", "ConfigMap", "prune", {}],
+  ["a pod that mounts it", "ConfigMap", "hold", { pods: [pod("any", MOUNT)] }],
+  [
+    "a finished pod that mounted it",
+    "ConfigMap",
+    "prune",
+    { pods: [pod("any", MOUNT, "Succeeded")] },
+  ],
+  ["pods that cannot be listed", "ConfigMap", "hold", { pods: "unreadable" }],
+  [
+    "a version that runs elsewhere",
+    "ConfigMap",
+    "hold",
+    { spec: "version: 1.0.0", status: { version: "1.0.0" } },
+  ],
+  ["an unobserved change", "ConfigMap", "hold", { status: { observedGeneration: 1 } }],
+  [
+    "an unobserved change",
+    "Ingress.networking.k8s.io",
+    "prune",
+    { status: { observedGeneration: 1 } },
+  ],
+  ["a pod of its own", "Service", "hold", { pods: [pod("orders-0")] }],
+  ["only other pods", "Service", "prune", { pods: [pod("web-0")] }],
+  ["a URL that names it", "Service", "hold", { spec: "url: 'amqp://old.shop:5672'" }],
+])(
+  "beside an unready custom resource with %s, the action for a dropped %s is %s",
+  (...[, kind, action, given]) => {
+    const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
+      spec: given.spec ?? "size: 2",
+    });
+    const applied = withStatus(appliedAt(queue, NEW), {
+      observedGeneration: 2,
+      phase: "Pending",
+      ...given.status,
+    });
+    const live = [
+      { ...applied, metadata: { ...applied.metadata, generation: 2 } },
+      appliedAt(manifest(`${kind}/shop/old`), OLD),
+    ];
+    expect(decide(lookOf({ git: [queue], live }), { pods: given.pods }).plan.orphans).toMatchObject(
+      [{ action }],
+    );
+  },
+);
