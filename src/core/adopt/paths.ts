@@ -105,6 +105,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
+  CONTROL_KEYS.filledBy,
   CONTROL_KEYS.partOf,
   CONTROL_KEYS.skip,
   CONTROL_KEYS.skipUntil,

@@ -21,6 +21,7 @@ import { ISTIO } from "./network/istio.ts";
 import { CLUSTER_API } from "./operations/cluster-api.ts";
 import { CROSSPLANE } from "./operations/crossplane.ts";
 import { KEDA } from "./operations/keda.ts";
+import { KUBE_DOWNSCALER } from "./operations/kube-downscaler.ts";
 import { OPENTELEMETRY } from "./operations/opentelemetry.ts";
 import { PROMETHEUS } from "./operations/prometheus.ts";
 import { AKS } from "./platforms/aks.ts";
@@ -54,6 +55,7 @@ export const CATALOGUE: readonly Integration[] = [
   KAPP_CONTROLLER,
   KEDA,
   KNATIVE,
+  KUBE_DOWNSCALER,
   MARIADB,
   OLM,
   OPENTELEMETRY,

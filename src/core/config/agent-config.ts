@@ -207,6 +207,7 @@ export interface WrittenAllowRule {
   /** Path patterns; empty: all. */
   readonly paths: readonly string[];
   readonly addsOnly?: boolean | undefined;
+  readonly marker?: string | undefined;
   readonly annotation?: string | undefined;
   readonly reason?: string | undefined;
 }

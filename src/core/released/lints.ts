@@ -9,7 +9,7 @@ import { type ReleasedPlace, replaceReleased } from "./replacement.ts";
 /** What the author of a manifest should know of its released paths. */
 export function describeRelease(
   { id, place }: Manifest,
-  { atomic }: Released,
+  { atomic, overruled = [] }: Released,
   places: readonly ReleasedPlace[],
 ): readonly Lint[] {
   const where = `${place.file}:${place.line}:${place.column}`;
@@ -28,7 +28,11 @@ export function describeRelease(
     ({ rule, place: above }) =>
       `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,
   );
-  return [...new Set([...set, ...whole])].map((what) => ({ where, what }));
+  const reverted = overruled.map(
+    ({ path, holder }) =>
+      `ownership.strict reverts what ${holder} sets on ${object}: to keep it, add an ignore rule for ${path}`,
+  );
+  return [...new Set([...set, ...whole, ...reverted])].map((what) => ({ where, what }));
 }
 
 /** Namespaces in which nobody can tell which autoscalers there are. */

@@ -19,7 +19,7 @@ import { matchesManager } from "../ownership/rules/field-managers.ts";
 import type { Scaler } from "./autoscalers.ts";
 import { findInjectedPaths } from "./ca-injection.ts";
 import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";
-import { findFilledPlaceholders } from "./placeholders.ts";
+import { type FilledObject, findFilledPlaceholders } from "./placeholders.ts";
 import type { ReleasedPath } from "./released-path.ts";
 import { findGovernedPaths } from "./scaling-policies.ts";
 
@@ -48,6 +48,8 @@ interface AtomicPlace {
 export interface Released {
   readonly paths: readonly ReleasedPath[];
   readonly atomic: readonly AtomicPlace[];
+  /** Autoscaled paths that `ownership.strict` reverts. */
+  readonly overruled?: readonly ReleasedPath[];
 }
 
 const NOTHING_RELEASED: Released = { paths: [], atomic: [] };
@@ -57,11 +59,8 @@ const REPLICAS = "/spec/replicas";
 /** As whom the controller of HorizontalPodAutoscalers scales. */
 const SCALER = "kube-controller-manager";
 
-interface ReleasingObject {
+interface ReleasingObject extends FilledObject {
   readonly id: ObjectId;
-  /** As Git wants it. */
-  readonly body: JsonObject;
-  readonly live: JsonObject | undefined;
 }
 
 /** What concerns one object. */
@@ -70,6 +69,7 @@ interface Causes {
   readonly scalers: readonly Scaler[];
   readonly injected: readonly ReleasedPath[];
   readonly isUnlisted: boolean;
+  readonly isStrict: boolean;
   readonly replicasPath: string | undefined;
 }
 
@@ -85,7 +85,8 @@ export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): 
   const isNothing = [rules, scalers, injected].every((each) => each.length === 0);
   if (isNothing && !isUnlisted) return NOTHING_RELEASED;
   const replicasPath = grounds.replicasPaths?.get(kindKey(object.id));
-  const causes = { rules, scalers, injected, isUnlisted, replicasPath };
+  const isStrict = grounds.ownership?.isStrict === true;
+  const causes = { rules, scalers, injected, isUnlisted, isStrict, replicasPath };
   return releasedBy(object, causes);
 }
 
@@ -100,8 +101,14 @@ function releasedBy(object: ReleasingObject, causes: Causes): Released {
     if (above.length === 0) return [each];
     return above.every(({ hasNamedItems }) => hasNamedItems) ? [{ ...each, kind: "copied" }] : [];
   });
+  const scaled = findScaled(object, causes, entries);
+  const kept = causes.isStrict ? scaled.filter(({ path }) => path === REPLICAS) : scaled;
+  const overruled = scaled.filter(
+    (each) => !kept.includes(each) && !usable.some(({ path }) => matchesPattern(path, each.path)),
+  );
   return {
-    paths: [...usable, ...findScaled(object, causes, entries), ...injected],
+    paths: [...usable, ...kept, ...injected],
+    ...(overruled.length > 0 && { overruled }),
     atomic: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
   };
 }

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
+import { numberAt } from "../../../src/core/object/json.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../support/drift/operated-object.ts";
 import { deployment, marked } from "../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 
 const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "keys" } };
 const POOL = { cidr: "172.16.0.0/13", encapsulation: "VXLAN" };
@@ -64,8 +66,6 @@ const REPORTS = [
     url: "https://github.com/argoproj/argo-cd/issues/4038",
     git: deployment("web"),
     manager: "pykube-ng",
-    // It changes a value that Git sets, under the name of a client library, so it needs a rule.
-    config: ["ownership: { allow: [{ manager: pykube-ng }] }"],
     written: {
       metadata: { annotations: { "downscaler/original-replicas": "1" } },
       spec: { replicas: 0 },
@@ -77,9 +77,9 @@ describeReal("Harmful reverts from public bug reports", () => {
   test.concurrent.for(REPORTS)(
     "what $manager wrote survives a pass and a commit",
     async (report, { onTestFinished: whenDone }) => {
-      const { git, manager, written, next, config = [] } = report;
+      const { git, manager, written, next } = report;
       if (git.kind === "Installation") await serveKind(git.kind, "reports.example");
-      const object = await OperatedObject.open({ whenDone, config }, git);
+      const object = await OperatedObject.open({ whenDone }, git);
       whenDone(async () => admin().delete(object.target));
       await object.patch(manager, written);
       await object.reconcile();
@@ -87,4 +87,22 @@ describeReal("Harmful reverts from public bug reports", () => {
       expect(await object.live()).toMatchObject(written);
     },
   );
+
+  test.concurrent("scaling down without the downscaler's marker, or by a person, is reverted", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const object = await OperatedObject.open({ whenDone }, deployment("web"));
+    const marker = { annotations: { "downscaler/original-replicas": "1" } };
+    for (const [manager, metadata] of [
+      ["pykube-ng", {}],
+      ["kubectl-edit", marker],
+    ] as const) {
+      await object.patch(manager, { metadata, spec: { replicas: 0 } });
+      await eventually("the replicas are restored", async () => {
+        await object.reconcile();
+        return numberAt(await object.live(), "spec", "replicas") === 1;
+      });
+    }
+    expect(await object.live()).not.toMatchObject({ metadata: marker });
+  });
 });

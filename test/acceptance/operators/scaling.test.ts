@@ -113,6 +113,27 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     },
   );
 
+  test.concurrent("strict ownership warns about autoscaled node sets, and the rules that it names keep them", async ({
+    onTestFinished: whenDone,
+  }) => {
+    const namespace = await freshNamespace();
+    const config = ["ownership: { strict: true }"];
+    const object = await OperatedObject.open(
+      { whenDone, namespace, config },
+      elasticsearch(HOT),
+      elasticAutoscaler(namespace),
+    );
+    const scaled = { spec: { nodeSets: [{ ...HOT, ...SCALED }] } };
+    await object.patch(OPERATOR, scaled);
+    const { lints } = await object.reconcile();
+    expect(await nodeSetsOf(object)).toEqual([HOT]);
+    const ignore = lints.map(({ what }) => ({ path: what.split("ignore rule for ")[1] }));
+    await object.restart([...config, `ignore: ${JSON.stringify(ignore)}`]);
+    await object.patch(OPERATOR, scaled);
+    expect(JSON.stringify((await object.reconcile()).lints)).not.toContain("ownership.strict");
+    expect(await object.live()).toMatchObject(scaled);
+  });
+
   test.concurrent("an ignore rule reaches into an atomic list of named items", async ({
     onTestFinished: whenDone,
   }) => {
@@ -165,5 +186,12 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     expect((await object.restart()).drift).toEqual([]);
     expect(objectAt(await object.live(), "spec")).toEqual({ count: 3, replicas: 2 });
     expect(await object.why("/spec/count")).toMatch(/^released: HorizontalPodAutoscaler/);
+
+    const strict = "ownership: { strict: true }";
+    await object.restart([strict, "ignore: [{ path: /spec/count }]"]);
+    expect(objectAt(await object.live(), "spec")).toEqual({ count: 3, replicas: 2 });
+    const { lints } = await object.restart([strict]);
+    expect(JSON.stringify(lints)).toContain("add an ignore rule for /spec/count");
+    expect(objectAt(await object.live(), "spec")).toEqual({ count: 1, replicas: 2 });
   });
 });

@@ -87,6 +87,7 @@ interface AllowEntry {
   readonly paths?: readonly string[];
   readonly addsOnly?: boolean;
   readonly annotation?: string;
+  readonly marker?: string;
   readonly reason: string;
 }
 

@@ -154,6 +154,7 @@ const ownership = section({
         paths: z.array(pathPattern).default([]),
         addsOnly: z.boolean().optional(),
         annotation: plain.optional(),
+        marker: plain.optional(),
         reason: plain.optional(),
       }),
     )

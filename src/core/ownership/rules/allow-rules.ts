@@ -3,6 +3,7 @@ import { ECK } from "../../catalogue/data/eck.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
+import { hasPath } from "../fields/field-set.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
@@ -27,6 +28,8 @@ export interface AllowRule {
   readonly paths: readonly string[];
   /** The rule applies only to objects that have this annotation in Git. */
   readonly annotation?: string | undefined;
+  /** The rule applies only while the manager owns this annotation on the live object. */
+  readonly marker?: string | undefined;
   readonly reason?: string | undefined;
   /** The catalogue entry that the rule comes from. */
   readonly integration?: string;
@@ -127,8 +130,16 @@ function covers(rule: AllowRule, entry: ManagerEntry, where: Place): boolean {
     (rule.operation === undefined || rule.operation === entry.operation) &&
     (rule.annotation === undefined ||
       annotationOf(where.git ?? {}, rule.annotation) !== undefined) &&
+    (rule.marker === undefined || ownsAnnotation(entry, rule.marker)) &&
     (rule.kinds.length === 0 || rule.kinds.includes(kindKey(where.id))) &&
     (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, where.path)))
+  );
+}
+
+function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
+  return hasPath(
+    fields,
+    ["metadata", "annotations", key].map((name) => ({ kind: "field", name })),
   );
 }
 

@@ -30,7 +30,11 @@ export function releaseIntent(
 ): ReleasedIntent {
   const whole = buildIntent(manifest, stamp);
   const { live, released } = object;
-  if (released.paths.length === 0 && released.atomic.length === 0) {
+  if (
+    released.paths.length === 0 &&
+    released.atomic.length === 0 &&
+    released.overruled === undefined
+  ) {
     return { intent: whole, lints: [], hasOwnedReleases: false };
   }
   return makeReleased(manifest, stamp, { live, released, whole });

@@ -1,0 +1,26 @@
+import type { Integration } from "../schema/integration.ts";
+
+const SCALED_FIELDS = [
+  {
+    kinds: ["Deployment.apps", "StatefulSet.apps", "Rollout.argoproj.io"],
+    paths: ["/spec/replicas"],
+  },
+  { kinds: ["CronJob.batch"], paths: ["/spec/suspend"] },
+  { kinds: ["HorizontalPodAutoscaler.autoscaling"], paths: ["/spec/minReplicas"] },
+  { kinds: ["PodDisruptionBudget.policy"], paths: ["/spec/minAvailable", "/spec/maxUnavailable"] },
+];
+
+export const KUBE_DOWNSCALER: Integration = {
+  name: "kube-downscaler",
+  sources: ["https://github.com/caas-team/py-kube-downscaler/blob/HEAD/kube_downscaler/scaler.py"],
+  ownership: {
+    // Its field manager is the name of a client library, so only the marker identifies it.
+    allow: SCALED_FIELDS.map(({ kinds, paths }) => ({
+      manager: "*",
+      marker: "downscaler/original-replicas",
+      kinds,
+      paths: [...paths, "/metadata/annotations/downscaler~1original-replicas"],
+      reason: "scaled down outside working hours",
+    })),
+  },
+};
