@@ -106,6 +106,32 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
   );
 });
 
+test("`validate` warns of a value that a configured autoscaler sets, only for the stack that configures it", async () => {
+  const folder = await makeFolder({
+    "agent.config.yaml": `cluster: {name: demo, connect: kubeconfig}
+stacks:
+  - {name: plain, namespace: plain, source: {url: ./repository, branch: main, path: apps}}
+  - name: scaled
+    namespace: scaled
+    source: {url: ./repository, branch: main, path: apps}
+    ownership:
+      autoscalers:
+        - {kind: PoolScaler.example.org, version: v1, target: Pool.example.org, targetName: spec.pool, fields: [{paths: [/spec/size]}]}
+`,
+    "apps/pool.yaml":
+      "apiVersion: example.org/v1\nkind: Pool\nmetadata: {name: a}\nspec: {size: 2}\n",
+    "apps/scaler.yaml":
+      "apiVersion: example.org/v1\nkind: PoolScaler\nmetadata: {name: a}\nspec: {pool: a}\n",
+  });
+  const { code, stderr } = await lockstep(["validate", "."], { folder });
+  expect(code).toBe(0);
+  expect(stderr.split("\n").filter((line) => line.includes("spec.size"))).toEqual([
+    expect.stringContaining(
+      "spec.size of Pool.example.org/scaled/a is applied only when the object is created: PoolScaler.example.org/scaled/a sets it",
+    ),
+  ]);
+});
+
 describe("before the first start", () => {
   test.each(["validate", "graph", "plan", "status", "sync"])(
     "`lockstep %s` makes no repository and says what makes it",

@@ -39,10 +39,11 @@ export async function validateManifests(
   );
   const checked = await checkOutAll([...local.keys()], config, outside, local);
   const values = checked.flatMap((each) => (each.ok ? [each.value] : []));
-  const remarks = values.flatMap(({ lints, desired }) => [
-    ...lints,
-    ...findScaledInGit(desired.manifests),
-  ]);
+  const remarks = checked.flatMap((each, index) => {
+    if (!each.ok) return [];
+    const { lints, desired } = each.value;
+    return [...lints, ...findScaledInGit(desired.manifests, stacks[index]?.ownership.autoscalers)];
+  });
   for (const { where, what } of remarks) {
     outside.log.warn(`${where}: ${what}`);
   }

@@ -1,3 +1,4 @@
+import type { AutoscalerEntry } from "../catalogue/schema/integration.ts";
 import type { Lint, Manifest } from "../manifest/manifest.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
@@ -47,8 +48,14 @@ export function describeUnlisted(unlisted: ReadonlyMap<string, string>): readonl
 /**
  * Manifests that set replicas although an autoscaler in Git sets them, too: what is known without a cluster of what a plan says.
  */
-export function findScaledInGit(manifests: readonly Manifest[]): readonly Lint[] {
-  const autoscalers = indexAutoscalers(manifests.map(({ body }) => body));
+export function findScaledInGit(
+  manifests: readonly Manifest[],
+  configured: readonly AutoscalerEntry[] | undefined,
+): readonly Lint[] {
+  const autoscalers = indexAutoscalers(
+    manifests.map(({ body }) => body),
+    configured,
+  );
   const grounds = { autoscalers, unlisted: new Map<string, string>(), ignore: [], nowMs: 0 };
   return manifests.flatMap((manifest) => {
     const { id, body } = manifest;
