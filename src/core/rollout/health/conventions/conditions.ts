@@ -27,6 +27,12 @@ export function isSummedUp(holder: Json): boolean {
   return textAt(latestConditions(holder).get("Ready"), "status") === "True";
 }
 
+/** Operators built on Ansible write this while their playbook runs, and change the reason when it has succeeded. */
+export function mayBeFirstRun(status: JsonObject): boolean {
+  const running = latestConditions(status).get("Running");
+  return textAt(running, "status") === "True" && textAt(running, "reason") === "Running";
+}
+
 /** Some operators append to the list instead of updating it. */
 function latestConditions(holder: Json): ReadonlyMap<string, Json> {
   return new Map(listAt(holder, "conditions").map((each) => [textAt(each, "type") ?? "", each]));

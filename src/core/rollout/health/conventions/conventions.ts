@@ -6,7 +6,7 @@ import { kindKey } from "../../../object/object-id.ts";
 import type { RolloutReading } from "../../reading.ts";
 import { hasStatus, NO_STATUS } from "../../status.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
-import { isSummedUp, readConditions } from "./conditions.ts";
+import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
 import {
   findStateFields,
   readCounts,
@@ -14,6 +14,7 @@ import {
   readGenerations,
   readNestedCounts,
   readStates,
+  readUnfinishedComponents,
 } from "./fields.ts";
 import type { Sign } from "./vocabulary.ts";
 
@@ -29,6 +30,12 @@ export function assessByConventions(reading: RolloutReading): Verdict {
   if (delay !== undefined) return waiting("NotReady", withStatusMessage(delay.message, object));
   const doubt = signs.find(({ meaning }) => meaning === "unknown");
   if (doubt !== undefined) return inDoubt(doubt.message, object);
+  if (signs.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {
+    return inDoubt(
+      "its status says only Running=True, which may mean that the operator is still working",
+      object,
+    );
+  }
   if (signs.length > 0 || !expectsStatus(reading) || reportsVersion(object)) return OK;
   return hasStatus(object) ? inDoubt(outline(object), object) : NO_STATUS;
 }
@@ -44,6 +51,7 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
     ...readFlags(status),
     ...readCounts(reading),
     ...readNestedCounts(status),
+    ...(isSummedUp(status) ? [] : readUnfinishedComponents(status)),
     ...readGenerations(reading),
   ];
 }

@@ -137,6 +137,26 @@ function readComponent(part: Json, steps: readonly (string | number)[]): readonl
   });
 }
 
+/** Bad news from components such as `status.agent`. Lists are left out, since they often hold history. */
+export function readUnfinishedComponents(status: JsonObject): readonly Sign[] {
+  return Object.entries(status)
+    .filter(([name]) => !NOT_CURRENT.test(name))
+    .flatMap(([name, part]) => {
+      const states = MAIN_KEYS.flatMap((key) => {
+        const text = textAt(part, key) ?? "";
+        return isBadWord(text) ? [`${pathText(["status", name, key])} is ${quoted(text)}`] : [];
+      });
+      const wanted = numberAt(part, "desired") ?? 0;
+      const counts = ["ready", "upToDate"].flatMap((key) => {
+        const count = numberAt(part, key) ?? wanted;
+        return count < wanted
+          ? [`${pathText(["status", name, key])} is ${count} of ${wanted}`]
+          : [];
+      });
+      return [...states, ...counts].map((message): Sign => ({ meaning: "waiting", message }));
+    });
+}
+
 function unreadable(steps: readonly (string | number)[]): Sign {
   return {
     meaning: "waiting",

@@ -33,6 +33,36 @@ test("outside the catalogue, under 5% of unhealthy states open a gate and under 
   ).toEqual([]);
 });
 
+test("on the held-out operators, one unhealthy state opens a gate and a third of the healthy ones hold it", () => {
+  const states = readStates("held-out");
+  expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
+  const healthy = states.filter(({ label }) => label === "ready");
+  const unhealthy = states.filter(({ label }) => label !== "ready");
+  const opened = unhealthy.filter((state) => judgeState(state) === "ready");
+  const held = healthy.filter((state) => judgeState(state) !== "ready");
+  // A tuned figure in docs/concepts/health.md. The held-out figure there is the first run, and is never updated.
+  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([1, 65, 15, 44]);
+  expect(
+    states.filter((state) => state.label !== "failed" && judgeState(state) === "failed"),
+  ).toEqual([]);
+});
+
+test.each([
+  "waiting | Running=True:Running",
+  "ready | Running=True:Successful",
+  "ready | Running=True:Running | phase: Running",
+  "waiting | Available=True | agent: {state: Updating}",
+  "waiting | Available=True | agent: {phase: Failed}",
+  "waiting | Available=True | agent: {state: Running, desired: 3, ready: 2, upToDate: 3}",
+  "waiting | Available=True | agent: {desired: 3, ready: 3, upToDate: 2}",
+  "ready | Available=True | agent: {state: Running, desired: 3, ready: 3, upToDate: 3}",
+  "ready | Available=True | lastBackup: {state: Failed}, history: [{state: Failed}]",
+  "ready | Ready=True | backup: {state: Failed}",
+])("only an unfinished run or component holds the gate: %s", (line) => {
+  const state = parseState(KIND, line);
+  expect(judgeState(state)).toBe(state.label);
+});
+
 test.each([
   ["| | phase: Calm", `status.phase is "Calm"`],
   [`| | phase: "it's fine"`, `status.phase is "it's fine"`],
