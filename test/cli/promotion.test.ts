@@ -82,12 +82,13 @@ describeReal("Promotion through Gitea", () => {
     return { repository, person, forge, openCluster, bump };
   }
 
-  test.concurrent("production follows a merged bump, and never gets a commit that stalls in staging", async (context) => {
+  test.concurrent("production follows a previewed and merged bump, and never gets a commit that stalls in staging", async (context) => {
     const { expect } = context;
-    const { repository, person, openCluster, bump } = await openRepository(context);
+    const { repository, person, forge, openCluster, bump } = await openRepository(context);
     const first = await bump("main", "1.0.0");
     const staging = await openCluster("staging", "main", {
       promote: { branch: "production", after: "1s" },
+      previews: { enabled: true, ...forge },
       gates: { progressDeadline: "2s" },
     });
     const production = await openCluster("production", "production");
@@ -101,7 +102,18 @@ describeReal("Promotion through Gitea", () => {
       base: "main",
       title: "Bump web",
     });
-    await person.merge(repository, numberAt(request, "number") ?? 0);
+    const number = numberAt(request, "number") ?? 0;
+    const preview = await eventually(
+      "the preview",
+      async () => (await world().commentsOf(repository, number))[0],
+      { timeoutMs: 40_000 },
+    );
+    expect(preview).toContain("-   web:1.0.0\n+   web:1.1.0\n");
+    expect(await person.statusesOf(repository, bumped)).toEqual([
+      "lockstep/staging/shop/preview success 1 to change",
+    ]);
+    expect(await staging.images()).toEqual(new Set(["web:1.0.0"]));
+    await person.merge(repository, number);
     const merged = await person.tipOf(repository, "main");
     expect(await production.wait(bumped)).toMatchObject({ code: 0 });
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0"]));

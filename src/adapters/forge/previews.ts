@@ -6,7 +6,7 @@ import {
   type PreviewForge,
 } from "../../ports/preview-forge.ts";
 import { escapeQuickActions } from "./gitlab.ts";
-import { ForgeHttp } from "./http.ts";
+import type { ForgeHttp } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
@@ -91,8 +91,9 @@ export class PreviewApi implements PreviewForge {
     for await (const page of readPages(this.#http, question)) {
       for (const each of page) {
         const [id, body = ""] = [numberAt(each, "id"), textAt(each, "body")];
-        if (id !== undefined && body.startsWith(prefix) && (await this.#mayBeOurs(each)))
+        if (id !== undefined && body.startsWith(prefix) && (await this.#mayBeOurs(each))) {
           found = { id, body };
+        }
       }
     }
     return found;
@@ -125,8 +126,9 @@ export class PreviewApi implements PreviewForge {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#user = { id: undefined };
     }
-    if (this.#user.id === undefined)
+    if (this.#user.id === undefined) {
       return this.#forge !== "github" || textAt(comment, "user", "type") === "Bot";
+    }
     return this.#user.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id");
   }
 }

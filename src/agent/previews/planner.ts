@@ -103,6 +103,8 @@ export class PreviewPlanner {
 
   /** @throws {SourceError} @throws {ClusterError} */
   async preview(merge: Merge): Promise<Preview> {
+    const { config, ports } = this.#stack.setup;
+    ports.log.info("rendering a pull request preview", { stack: config.name, commit: merge.head });
     const { source, path } = this.#options;
     this.#before ??= this.#active && (await this.#render(this.#active.revision, source));
     const before = this.#before;
@@ -116,8 +118,9 @@ export class PreviewPlanner {
       };
     }
     const after = await this.#render(merge.head, merge.sourceAt(path));
-    if (!after.ok)
+    if (!after.ok) {
       return { review: reviewOf(after.problems), isTransient: after.retryAtMs !== undefined };
+    }
     const comparison = new Comparison(
       this.#active?.manifests ?? [],
       before?.value.desired.manifests ?? [],
@@ -190,8 +193,9 @@ export class PreviewPlanner {
       await shadow.source.fetch();
       const { status, planned } = await shadow.pass({ isPreview: true });
       const outage = status.refusals.find(({ id }) => id === "");
-      if (planned === undefined)
+      if (planned === undefined) {
         throw new ClusterError("unreachable", outage?.message ?? "the plan is incomplete");
+      }
       const review = reviewPullRequest({
         ...found,
         current,
@@ -272,7 +276,8 @@ function asProblem(error: unknown, where: string): Problem {
   if (
     !(error instanceof SourceError) ||
     !["not-found", "unsupported", "too-large"].includes(error.code)
-  )
+  ) {
     throw error;
+  }
   return { where, what: error.message, expected: "" };
 }

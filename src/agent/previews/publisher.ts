@@ -7,7 +7,7 @@ import { emptyStatus } from "../../core/status/empty-status.ts";
 import { type ForgeComment, type OpenPullRequest } from "../../ports/preview-forge.ts";
 import { type SchedulePort } from "../../ports/schedule-port.ts";
 import { type SourcePort } from "../../ports/source-port.ts";
-import { Reconciler } from "../reconcile/reconciler.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { mergeSource } from "./merged-source.ts";
@@ -107,28 +107,37 @@ export class PreviewPublisher {
 
   /** One round over the open pull requests, those with a new commit first. */
   async publish(signal: AbortSignal): Promise<void> {
-    const { elector, errors, setup, source } = this.#stack;
+    const { elector, errors, setup } = this.#stack;
     this.#isRequested = false;
     if (!elector.isLeader) this.#handled.clear();
     if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
     const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
     const open = new Set(pulls.map(({ number }) => number));
     for (const number of this.#handled.keys()) if (!open.has(number)) this.#handled.delete(number);
+    if (this.#hasSeenTip) await this.#updateAll(pulls, signal);
+  }
+
+  /** Whether the stack has planned its tip, or rejected it. */
+  get #hasSeenTip(): boolean {
+    const { source, status } = this.#stack;
+    return (
+      source.tip !== "" &&
+      status.tip === source.tip &&
+      (status.revision === source.tip || source.isTipRejected)
+    );
+  }
+
+  async #updateAll(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
+    const { elector, errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
-    const { status, hasFinished } = this.#stack;
-    if (
-      tip === "" ||
-      status.tip !== tip ||
-      (source.desired?.revision !== tip && !source.isTipRejected)
-    )
-      return;
     const isHolding = status.objects.some(({ action }) => action === "hold");
     const state = `${isHolding} ${status.suspended !== undefined}`;
     const due = this.#findDue(pulls, `${tip} ${state}`, hasFinished);
     if (due.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.
-    if ((await this.#source.findTip()) !== tip && !errors.has("source"))
+    if ((await this.#source.findTip()) !== tip && !errors.has("source")) {
       return source.fetches.fire();
+    }
     const planner = new PreviewPlanner(this.#stack, this.#ports, this.#source);
     for (const pull of due) {
       await this.#yieldToSync(signal);
@@ -155,8 +164,9 @@ export class PreviewPublisher {
       else if (
         (known.retry?.atMs ?? Infinity) <= nowMs ||
         (hasFinished && known.against !== `${against} ${pull.mergeBase}`)
-      )
+      ) {
         outdated.push(pull);
+      }
     }
     return [...pushed, ...outdated];
   }
@@ -164,8 +174,9 @@ export class PreviewPublisher {
   async #yieldToSync(signal: AbortSignal): Promise<void> {
     const { clock } = this.#stack.setup.ports;
     const untilMs = clock.now() + YIELD_MS_MAX;
-    while (!this.#stack.isIdle && !signal.aborted && clock.now() < untilMs)
+    while (!this.#stack.isIdle && !signal.aborted && clock.now() < untilMs) {
       await pause(clock, POLL_MS, signal);
+    }
   }
 
   /** No error in one pull request, not even an internal one, stops the others or the sync. */
@@ -210,12 +221,6 @@ export class PreviewPublisher {
     const prefix = `<!-- ${this.#context} `;
     const comment = await previews.findComment(number, prefix);
     if (comment?.body.startsWith(prefix + fingerprint) === true) return fingerprint;
-    if (inputs !== undefined)
-      ports.log.info("rendering a pull request preview", {
-        stack: config.name,
-        pullRequest: number,
-        commit: head,
-      });
     const { review, isTransient = false } =
       inputs === undefined ? { review: undefined } : await planner.preview(merge);
     if (!this.#stack.elector.isLeader) return undefined;
@@ -256,8 +261,9 @@ export class PreviewPublisher {
       await forge.previews.editComment(number, { id: comment.id, body });
     } catch (error) {
       // The comment was deleted meanwhile, or is someone's copy of ours.
-      if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code))
+      if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code)) {
         throw error;
+      }
       await forge.comment(number, body);
     }
   }
@@ -266,16 +272,17 @@ export class PreviewPublisher {
     const { config, ports } = this.#stack.setup;
     // The forge adapter names the settings of drift pull requests.
     const section = config.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
-    if (error instanceof AgentError)
+    if (error instanceof AgentError) {
       ports.log.warn(`${what}: ${error.message.replaceAll("reports.pullRequest", section)}`, {
         stack: config.name,
         code: error.code,
       });
-    else
+    } else {
       ports.log.error(
         `${what}: internal error; please report it: ${error instanceof Error ? error.stack : String(error)}`,
         { stack: config.name },
       );
+    }
   }
 }
 

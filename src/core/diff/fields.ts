@@ -94,8 +94,9 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
         BOOKKEEPING.has(key) ||
         key === LAST_APPLIED ||
         PREFIXES.some((each) => key.startsWith(each))
-      )
+      ) {
         return [];
+      }
       if (!isJsonObject(value)) return [[key, value]];
       const rest = withoutBookkeeping(value);
       return key === "annotations" && Object.keys(rest).length === 0 ? [] : [[key, rest]];

@@ -34,8 +34,9 @@ export function renderReview(
   const head = [`### ${title}`, `**${summarizeReview(review)}**`, ...review.notes];
   const tables = listTables(review).filter(({ rows }) => rows.length > 0);
   let rowsMax = ROWS_MAX;
-  while (rowsMax > 0 && renderTables(tables, rowsMax).length > lengthMax / 2)
+  while (rowsMax > 0 && renderTables(tables, rowsMax).length > lengthMax / 2) {
     rowsMax = Math.floor(rowsMax / 2);
+  }
   let text = [...head, renderTables(tables, rowsMax)].join("\n\n").trimEnd();
   let isCut = tables.some(({ rows }) => rows.length > rowsMax);
   for (const object of review.changes.slice(0, rowsMax)) {
@@ -88,8 +89,8 @@ function listTables(review: Review): readonly Table[] {
     {
       title: "Removed from Git",
       rows: orphans.map(
-        ({ id, action, reason }) =>
-          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}`,
+        ({ id, action, reason, confirm }) =>
+          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}${confirm === undefined ? "" : " once confirmed"}`,
       ),
     },
   ];

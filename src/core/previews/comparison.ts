@@ -1,6 +1,6 @@
-import { withoutGeneratedValues } from "../inputs/generated/generated-fields.ts";
+import { setField, withoutGeneratedValues } from "../inputs/generated/generated-fields.ts";
 import { type Manifest } from "../manifest/manifest.ts";
-import { isJsonEqual, type JsonObject } from "../object/json.ts";
+import { isJsonEqual, type JsonObject, textAt } from "../object/json.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { type Desired } from "../plan/model/look.ts";
 
@@ -61,9 +61,13 @@ export class Comparison {
   }
 }
 
-/** A body without the values that differ on each render. */
+/** A body with a marker for the values that differ on each render. */
 export function stableBody({ body, rendering }: Manifest): JsonObject {
-  return withoutGeneratedValues(body, rendering?.generated ?? []);
+  const generated = rendering?.generated ?? [];
+  return generated.reduce(
+    (rest, { path }) => setField(rest, path, `${textAt(rest, ...path) ?? ""}(generated)`),
+    withoutGeneratedValues(body, generated),
+  );
 }
 
 function isSame(a: Manifest | undefined, b: Manifest | undefined): boolean {

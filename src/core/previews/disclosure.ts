@@ -3,14 +3,15 @@ import { diffFields } from "../diff/fields.ts";
 import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
 import { type ObjectStatus, type StackStatus } from "../documents/status-document.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
-import { SecretValues } from "../inputs/secret-values.ts";
+import type { SecretValues } from "../inputs/secret-values.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { podTemplateOf } from "../object/live-object.ts";
 import { type Look } from "../plan/model/look.ts";
 import { replacesPods } from "../plan/result/pod-replacement.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
-import { Comparison, stableBody } from "./comparison.ts";
+import type { Comparison } from "./comparison.ts";
+import { stableBody } from "./comparison.ts";
 
 const WITHHELD =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
@@ -57,8 +58,8 @@ export function reviewPullRequest(findings: Findings): Review {
   }
   const objects = planned.objects.map((each) => ({
     ...each,
-    // The version in Git is public, unless it comes from an untouched manifest with secrets.
-    blockers: each.blockers.map(({ note: _, ...blocker }) =>
+    // A blocker quotes the version or the status of its target.
+    blockers: each.blockers.map((blocker) =>
       isPrivate(blocker.to) && blocker.reason !== "NotServed" ? { ...blocker, have: "" } : blocker,
     ),
   }));
@@ -120,10 +121,11 @@ function sortFailures(
 
 /** Replaces a diff with one that holds only what is in Git. */
 function withGitDiff(
-  { diff: _, restartsPods, ...object }: ObjectStatus,
+  planned: ObjectStatus,
   live: JsonObject | undefined,
   { comparison, placeholders }: Findings,
 ): ObjectStatus {
+  const { diff: _, restartsPods, ...object } = planned;
   const [old, manifest] = [comparison.before.get(object.id), comparison.after.get(object.id)];
   if (manifest === undefined) return object;
   const [before, after] = [old && stableBody(old), stableBody(manifest)];

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { parseAllDocuments, visit } from "yaml";
 import { placeholderOf } from "../../../core/inputs/placeholders.ts";
 import { detectFormat } from "./format.ts";
-import { Sops } from "./sops.ts";
+import type { Sops } from "./sops.ts";
 
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
@@ -27,9 +27,9 @@ export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
     }
     let text = encrypted.toString();
     if (format === "binary") text = String(replace(text));
-    else if (format === "yaml" || format === "json")
+    else if (format === "yaml" || format === "json") {
       text = replaceInDocuments(text, { path, format }, replace);
-    else {
+    } else {
       const metadata = format === "ini" ? /^\[sops\][^]*/m : /^sops_.*\n?/gm;
       text = text.replace(metadata, "").replaceAll(ENCRYPTED, (each) => String(replace(each)));
     }

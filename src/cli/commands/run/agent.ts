@@ -100,9 +100,8 @@ async function runOn(
               progress.print(hint);
               hint = "";
             },
-          })
-            .finally(leave)
-            .finally(stopPreviews);
+          }).finally(leave);
+          await stopPreviews?.();
         },
       ),
     );

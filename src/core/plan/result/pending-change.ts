@@ -13,10 +13,10 @@ export function findPendingChange(
 ): PendingChange | undefined {
   const { live, manifest, lastApplied } = item;
   const isHeld = item.isPending && (decision.blockers.length > 0 || decision.refusal !== undefined);
-  if (decision.isSkipped || decision.isAsking || item.sighting?.kind === "unreadable")
+  if (decision.isSkipped || decision.isAsking || item.sighting?.kind === "unreadable") {
     return undefined;
-  const next = look.isOnlyLook === true ? (decision.heldStep ?? decision.step) : undefined;
-  const step = next === undefined || isBeside(next) ? undefined : next;
+  }
+  const step = look.isOnlyLook === true ? changingStep(decision) : undefined;
   if (step === undefined && !(isHeld && live !== undefined)) return undefined;
   return {
     step: step && {
@@ -34,4 +34,8 @@ export function findPendingChange(
     isSensitive: isSensitive(manifest.digest, appliedDigestOf(live), item.memory.appliedDigest),
     generated: manifest.rendering?.generated ?? [],
   };
+}
+
+function changingStep({ heldStep, step }: Decision): PendingChange["step"] {
+  return heldStep ?? (step === undefined || isBeside(step) ? undefined : step);
 }

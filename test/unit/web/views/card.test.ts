@@ -201,3 +201,17 @@ test("a card shows the same phase name in its summary and its details", () => {
   });
   expect(names).toEqual(["Held", "Rolling out", "Pruning", "Ready"].map((name) => [name, name]));
 });
+
+test("a held object shows its pending change", () => {
+  const diff = {
+    source: "git",
+    fields: [{ path: "/spec/replicas", before: 1, after: 2 }],
+  } as const;
+  const object = objectStatus(WEB, { action: "hold", diff });
+  const card = renderCard(object, openScene(pageStack(stackStatus({ objects: [object] }))));
+  expect(withClass(card, "diff")[0].children.flatMap(pageLines)).toEqual([
+    "spec.replicas:",
+    "- 1",
+    "+ 2",
+  ]);
+});

@@ -1,0 +1,8 @@
+// `npm run bench:previews`.
+import { join } from "node:path";
+import { runnerImport } from "vite";
+
+await runnerImport(join(import.meta.dirname, "previews.ts"), {
+  configFile: false,
+  logLevel: "error",
+});

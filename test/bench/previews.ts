@@ -1,0 +1,99 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { startControlPlane } from "../real/start-control-plane.ts";
+import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
+import { makeGiteaWorld } from "../support/forge/forge-world.ts";
+import { openPreviewedStack } from "../support/forge/previewed-stack.ts";
+import { manifestText } from "../support/manifests/manifest-text.ts";
+import { median } from "./median.ts";
+import { objectsOf, range } from "./workload.ts";
+
+const FILES = 20;
+const PUSHES = 5;
+const OPEN = 50;
+
+function fileOf(index: number, mode?: string): Record<string, string> {
+  return { [`shop/app-${index}.yaml`]: manifestText(...objectsOf(index, mode)) };
+}
+
+async function timeMs(work: () => Promise<unknown>): Promise<number> {
+  const start = performance.now();
+  await work();
+  return Math.round(performance.now() - start);
+}
+
+function print(label: string, value: unknown): void {
+  process.stdout.write(`${label}: ${String(value)}\n`);
+}
+
+async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Promise<void> {
+  const first = await shop.commit(
+    "main",
+    Object.assign({}, ...range(FILES).map((index) => fileOf(index))),
+  );
+  shop.start();
+  await shop.synced(first);
+  const { number } = await shop.propose("timed", fileOf(0, "opened"));
+  async function push(mode: string): Promise<number> {
+    const head = await shop.commit("timed", fileOf(0, mode));
+    return timeMs(async () => shop.previewOf({ number, head }));
+  }
+
+  const previews: number[] = [];
+  const plans: number[] = [];
+  for (const index of range(PUSHES)) {
+    await delay(2_000);
+    previews.push(await push(`push-${index}`));
+    plans.push(
+      await timeMs(async () => {
+        const { stdout, stderr } = await shop.run("plan", "--ref", "timed");
+        if (!stdout.includes(`push-${index}`)) throw new Error(stdout + stderr);
+      }),
+    );
+  }
+  print("push to comment, ms", `${median(previews)} (${previews.join(", ")})`);
+  print("plan --ref, ms", `${median(plans)} (${plans.join(", ")})`);
+  print("ratio", (median(previews) / median(plans)).toFixed(2));
+
+  const pulls = [];
+  for (const index of range(OPEN)) {
+    const isAffecting = index % 2 === 0;
+    const pull = await shop.propose(
+      `open-${index}`,
+      isAffecting ? fileOf(1, `open-${index}`) : { "notes.md": String(index) },
+    );
+    if (isAffecting) pulls.push(pull);
+  }
+  for (const pull of pulls) await shop.previewOf(pull);
+
+  /** The second push is previewed only after a whole round over all pull requests. */
+  async function countOtherRenders(label: string): Promise<number> {
+    const before = shop.countRenders();
+    await push(`${label}-1`);
+    await push(`${label}-2`);
+    return shop.countRenders() - before - 2;
+  }
+  print(`renders of ${OPEN} unchanged pull requests`, await countOtherRenders("running"));
+  await shop.stop();
+  await rm(join(shop.place.folder, ".lockstep"), { recursive: true });
+  shop.start();
+  print(
+    "the same after a restart with an empty work directory",
+    await countOtherRenders("restarted"),
+  );
+}
+
+const [plane, world] = await Promise.all([startControlPlane(), makeGiteaWorld()]);
+try {
+  await provideCluster(async () => plane.address);
+  const shop = await openPreviewedStack(world);
+  try {
+    await measure(shop);
+  } finally {
+    await shop.close();
+  }
+} finally {
+  await admin().close();
+  await Promise.all([world.close(), plane.stop()]);
+}

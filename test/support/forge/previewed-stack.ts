@@ -1,0 +1,93 @@
+import { type JsonObject, numberAt } from "../../../src/core/object/json.ts";
+import { freePorts } from "../../real/free-ports.ts";
+import { pathWith } from "../../real/programs.ts";
+import { lockstep, spawnLockstep } from "../cli/run-lockstep.ts";
+import { openWorkplace } from "../cli/workplace.ts";
+import { eventually } from "../runner/eventually.ts";
+import { type GiteaWorld } from "./forge-world.ts";
+
+/** The built agent with previews on, for a new repository at Gitea that sends it webhooks. */
+export async function openPreviewedStack(world: GiteaWorld, stack: JsonObject = {}) {
+  const { gitea, token } = world;
+  const person = gitea.admin;
+  const repository = await world.makeRepository();
+  const place = await openWorkplace();
+  const [port] = await freePorts(1);
+  await place.configure({
+    agent: { hooks: { listen: `127.0.0.1:${port}`, secretEnv: "TOKEN" } },
+    source: {
+      url: `${gitea.url}/${repository}.git`,
+      path: "shop",
+      tokenEnv: "TOKEN",
+      username: person.user,
+    },
+    stack: { previews: { enabled: true, forge: "gitea" }, ...stack },
+  });
+  await person.ask("POST", `/repos/${repository}/hooks`, {
+    type: "gitea",
+    active: true,
+    events: ["push", "pull_request_only", "pull_request_sync"],
+    config: { url: `http://127.0.0.1:${port}/hooks/git`, content_type: "json", secret: token },
+  });
+  const options = {
+    folder: place.folder,
+    env: { TOKEN: token, PATH: pathWith("helm", "kustomize", "sops") },
+    timeoutMs: 600_000,
+  };
+  let agent: ReturnType<typeof spawnLockstep> | undefined;
+
+  async function stop(): Promise<void> {
+    agent?.signal("SIGTERM");
+    await agent?.ended;
+  }
+  async function until<Value>(
+    what: string,
+    check: () => Promise<Value | undefined | false>,
+  ): Promise<Value> {
+    return eventually(what, check, { timeoutMs: 60_000 }).catch((error) => {
+      throw new Error(`${error.message}\n${agent?.said().slice(-4000)}`);
+    });
+  }
+  async function commit(branch: string, files: Readonly<Record<string, string>>): Promise<string> {
+    return person.commitFiles(repository, { branch, files });
+  }
+  return {
+    place,
+    repository,
+    commit,
+    stop,
+    start() {
+      agent = spawnLockstep(["run"], options);
+    },
+    run: async (...args: string[]) => lockstep(args, options),
+    /** Since the last start. */
+    countRenders: () => (agent?.said() ?? "").split("rendering a pull request preview").length - 1,
+    synced: async (revision: string) =>
+      until("the commit is rolled out", async () => {
+        const [status] = (await (await fetch(`${place.page}/status.json`)).json()).stacks;
+        return status.inSync && status.revision === revision;
+      }),
+    async propose(branch: string, files: Readonly<Record<string, string>>) {
+      const head = await commit(branch, files);
+      const pull = await person.ask("POST", `/repos/${repository}/pulls`, {
+        head: branch,
+        base: "main",
+        title: branch,
+      });
+      return { head, number: numberAt(pull, "number") ?? 0 };
+    },
+    previewOf: async (
+      { number, head }: { readonly number: number; readonly head: string },
+      text = "",
+    ) =>
+      until(`the preview of pull request ${number}`, async () =>
+        (await world.commentsOf(repository, number)).find(
+          (each) => each.includes(`Commit ${head.slice(0, 7)}`) && each.includes(text),
+        ),
+      ),
+    async close() {
+      await stop();
+      await place.close();
+    },
+  };
+}
