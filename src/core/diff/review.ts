@@ -54,6 +54,8 @@ export function reviewPlan(status: StackStatus): Review {
 
 function findFailures(status: StackStatus): readonly Failure[] {
   const name = nameObjects(status);
+  // The error of one member spells out the whole cycle.
+  const repeated = new Set(status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])));
   const limited = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
     ...status.problems.map(({ where, what, expected }) => ({
@@ -61,7 +63,9 @@ function findFailures(status: StackStatus): readonly Failure[] {
       code: "validation",
       message: expected === "" ? what : `${what}; expected ${expected}`,
     })),
-    ...status.refusals.map(({ id, code, message }) => ({ where: id, code, message })),
+    ...status.refusals
+      .filter(({ id }) => !repeated.has(id))
+      .map(({ id, code, message }) => ({ where: id, code, message })),
     ...status.objects.flatMap(({ id, blockers, conditions }) => [
       ...blockers
         .filter((each) => isFailing(each, id))
@@ -82,10 +86,10 @@ function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   );
 }
 
-/** The members of a cycle all have the same error. */
+/** The members of a deadlock all have the same error. */
 export function distinctFailures({ failures }: Review): readonly Failure[] {
   return uniqueBy(failures, ({ where, code, message }) =>
-    code === "refused-component" || code === "Deadlock" ? message : where + message,
+    code === "Deadlock" ? message : where + message,
   );
 }
 

@@ -63,7 +63,12 @@ export function reviewPullRequest(findings: Findings): Review {
       isPrivate(blocker.to) && blocker.reason !== "NotServed" ? { ...blocker, have: "" } : blocker,
     ),
   }));
-  const review = reviewPlan({ ...planned, objects });
+  // `--confirm-prune` needs the id of the merge commit, which does not exist yet.
+  const pruned = planned.orphans.map((each) => ({
+    ...each,
+    reason: each.reason.replace(/, or run: .*/, " to the merge commit"),
+  }));
+  const review = reviewPlan({ ...planned, objects, orphans: pruned });
   const { failures, notes } = sortFailures(review, findings, isPrivate);
   const before = indexStatuses(current.objects);
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));

@@ -1,0 +1,166 @@
+import { expect, onTestFinished, test } from "vitest";
+import { plainRenderer } from "../../../../src/adapters/render/plain/renderer.ts";
+import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placeholders.ts";
+import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
+import { ForgeError } from "../../../../src/core/base/errors.ts";
+import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { setLeader } from "../../../support/agent/leadership.ts";
+
+const FILES = { "a.yaml": configMapText("a", "old") };
+
+async function open() {
+  const fake = openFakeStack();
+  onTestFinished(async () => fake.stack.close());
+  setLeader(fake.stack, true);
+  async function sync(files: Record<string, string>): Promise<string> {
+    const commit = fake.source.commit(files);
+    await fake.stack.source.fetch();
+    await fake.stack.pass();
+    await fake.stack.pass();
+    return commit;
+  }
+  const mergeBase = await sync(FILES);
+  const pulls: object[] = [];
+  const comments = new Map<number, string>();
+  const forge = {
+    limits: { description: 140 },
+    findCommitStatus: async () => undefined,
+    setCommitStatus: async () => undefined,
+    comment: async (number: number, body: string) => void comments.set(number, body),
+    previews: {
+      listOpen: async () => pulls,
+      findMergeBase: async () => mergeBase,
+      findComment: async (id: number) =>
+        comments.has(id) ? { id, body: comments.get(id) } : undefined,
+      editComment: async (number: number, { body }) => void comments.set(number, body),
+    },
+  };
+  const ports = {
+    forge,
+    ledger: fake.ledger,
+    openSource: () => fake.source,
+    openRenderers: () => [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
+  };
+  let publisher = new PreviewPublisher(fake.stack, ports);
+  return {
+    fake,
+    forge,
+    comments,
+    sync,
+    propose(files: Record<string, string>) {
+      const { tip } = fake.source;
+      pulls.push({
+        number: pulls.length + 1,
+        headCommit: fake.source.commit({ ...FILES, ...files }),
+      });
+      fake.source.tip = tip;
+    },
+    restart() {
+      publisher = new PreviewPublisher(fake.stack, ports);
+    },
+    publish: async () => publisher.publish(new AbortController().signal),
+    countRenders: () => fake.infos.filter((each) => each.startsWith("rendering")).length,
+  };
+}
+
+test("50 unchanged pull requests cause no render, after a restart or an unrelated commit either", async () => {
+  const shop = await open();
+  for (let index = 0; index < 25; index += 1) {
+    shop.propose({ "a.yaml": configMapText("a", `new-${index}`) });
+    shop.propose({ "README.md": String(index) });
+  }
+  await shop.publish();
+  expect(shop.fake.warnings).toEqual([]);
+  expect(shop.comments.get(1)).toContain("-   old\n+   new-0");
+  await shop.publish();
+  shop.restart();
+  await shop.publish();
+  await shop.sync({ ...FILES, "notes.md": "unrelated" });
+  await shop.publish();
+  expect([shop.comments.size, shop.countRenders()]).toEqual([25, 25]);
+});
+
+test("an error in one pull request spares the others, and is retried after a minute", async () => {
+  const shop = await open();
+  for (const value of ["1", "2"]) shop.propose({ "a.yaml": configMapText("a", value) });
+  const { comment } = shop.forge;
+  shop.forge.comment = async () => {
+    shop.forge.comment = comment;
+    throw new ForgeError("unreachable", "down");
+  };
+  await shop.publish();
+  await shop.publish();
+  expect([...shop.comments.keys()]).toEqual([2]);
+  await shop.fake.clock.pass(60_000);
+  setLeader(shop.fake.stack, true);
+  await shop.publish();
+  expect([...shop.comments.keys()]).toEqual([2, 1]);
+});
+
+test("a forge that hangs does not hold the sync", async () => {
+  const shop = await open();
+  shop.propose({ "a.yaml": configMapText("a", "new") });
+  await new Promise((reached) => {
+    shop.forge.comment = async () => new Promise(reached);
+    void shop.publish();
+  });
+  const revision = await shop.sync({ "a.yaml": configMapText("a", "merged") });
+  expect(shop.fake.stack.status).toMatchObject({ revision, inSync: true });
+});
+
+test("only the leader posts", async () => {
+  const shop = await open();
+  shop.propose({ "a.yaml": configMapText("a", "new") });
+  setLeader(shop.fake.stack, false);
+  await shop.publish();
+  expect(shop.comments.size).toBe(0);
+});
+
+test("a pull request is not blamed for the errors of its base, and its fix of them is previewed", async () => {
+  const shop = await open();
+  const broken = { "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" };
+  const base = await shop.sync(broken);
+  shop.forge.previews.findMergeBase = async () => base;
+  shop.propose({ ...broken, "README.md": "unrelated" });
+  shop.propose({ "a.yaml": configMapText("a", "fixed") });
+  await shop.publish();
+  expect([...shop.comments]).toEqual([[2, expect.stringContaining("-   old\n+   fixed")]]);
+});
+
+test("an encrypted value appears as a mask", async () => {
+  const shop = await open();
+  const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
+  shop.propose({ "a.yaml": `${configMapText("a", value)}sops:\n  mac: ${value}\n` });
+  await shop.publish();
+  expect(shop.comments.get(1)).toContain("data.x:\n-   old\n+   (secret)\n");
+});
+
+test("a held object has its pending diff in the status, but not in the state ConfigMap", async () => {
+  const shop = await open();
+  await shop.sync({
+    "a.yaml": configMapText("a", "pending-value", "{ lockstep.dev/after: ConfigMap/missing }"),
+  });
+  const { status } = shop.fake.stack;
+  expect(status.objects[0].diff?.fields).toContainEqual({
+    path: "/data/x",
+    before: "old",
+    after: "pending-value",
+  });
+  expect(renderStatusText(status)).not.toContain("pending-value");
+});
+
+test("a cycle and the prune limit are each reported once", async () => {
+  const shop = await open();
+  const spare = Array.from({ length: 12 }, (_, index) => configMapText(`spare-${index}`, "x"));
+  const base = await shop.sync({ ...FILES, "spare.yaml": spare.join("---\n") });
+  shop.forge.previews.findMergeBase = async () => base;
+  shop.propose({
+    "hen.yaml": configMapText("hen", "x", "{ lockstep.dev/after: ConfigMap/egg }"),
+    "egg.yaml": configMapText("egg", "x", "{ lockstep.dev/after: ConfigMap/hen }"),
+  });
+  await shop.publish();
+  expect(shop.comments.get(1)).toMatch(
+    /2 errors, 2 to create, 12 to prune[^]*cycle.*\n.*prune limit.* to the merge commit`/,
+  );
+});
