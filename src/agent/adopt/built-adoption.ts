@@ -77,12 +77,13 @@ export async function adoptBuilt<D extends AdoptableDrift>(
   for (const { drift, file } of drifts) {
     const outcome = search.outcomes.get(drift) ?? "render-failed";
     if (typeof outcome === "string") refused.push({ drift, reason: outcome, file });
-    else
+    else {
       edited.push({
         drift,
         file: outcome.path,
         line: lineOfEdit(outcome, await draft.open(outcome.path)),
       });
+    }
   }
   return { files: draft.edited, edited, refused, hadOutage: draft.hadOutage };
 }
@@ -164,8 +165,9 @@ class EditSearch<D extends AdoptableDrift> {
       if (
         adopted.includes(drift) ||
         (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(after, drift))
-      )
+      ) {
         reason = "side-effects";
+      }
     }
     return reason;
   }

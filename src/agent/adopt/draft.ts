@@ -99,8 +99,9 @@ export async function readEditable(source: SourcePort, oid: string): Promise<str
   try {
     return await source.readText(oid);
   } catch (error) {
-    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code))
+    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code)) {
       return undefined;
+    }
     throw error;
   }
 }

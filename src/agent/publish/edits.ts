@@ -177,8 +177,9 @@ async function planBuilt(
     revision: desired.revision,
     isCancelled: () => !elector.isLeader,
   });
-  if (drifts.length > 0 && !elector.isLeader)
+  if (drifts.length > 0 && !elector.isLeader) {
     throw new SourceError("lost-race", "another process now holds the stack's Lease");
+  }
   if (!adoption.hadOutage) proposal.built = { desired, drifts, adoption };
   return adoption;
 }

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import { noBias, sample, shuffledSubarray } from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { followPath, parsePath } from "../../../src/core/adopt/paths.ts";
 import type { StackAdoption } from "../../../src/core/documents/adoption-document.ts";
@@ -62,11 +62,11 @@ const REMOVALS: readonly Edit[] = [
 /** The second round edits files that the first one has changed. */
 function drawRounds(seed: number): readonly (readonly Edit[])[] {
   return [CHANGES, [...CHANGES, ...REMOVALS]].map((choices, round) => {
-    const drawn = fc.shuffledSubarray([...choices], {
+    const drawn = shuffledSubarray([...choices], {
       minLength: EDITS_PER_ROUND,
       maxLength: EDITS_PER_ROUND,
     });
-    const [edits = []] = fc.sample(fc.noBias(drawn), {
+    const [edits = []] = sample(noBias(drawn), {
       seed: (seed * 2 + round + 1) * 7919,
       numRuns: 1,
     });
@@ -84,7 +84,7 @@ async function run<Stack>({ folder }: Workplace, ...args: readonly string[]): Pr
     folder,
     env: { PATH: pathWith("helm", "kustomize") },
   });
-  expect(code, stdout + stderr).toBeLessThanOrEqual(args[0] === "sync" ? 0 : 1);
+  expect(code, `${stdout}${stderr}`).toBeLessThanOrEqual(args[0] === "sync" ? 0 : 1);
   return JSON.parse(stdout).stacks[0];
 }
 
@@ -111,7 +111,7 @@ async function expectLive(
       id.startsWith("ConfigMap") ? settings : web,
       parsePath(path) ?? [],
     );
-    expect(left.length === 0 ? value : null, path).toEqual(live);
+    expect(left.length === 0 ? value : null, `live value of ${path}`).toEqual(live);
   }
 }
 
@@ -143,8 +143,10 @@ describeReal("seeded live edits of overlays and charts", () => {
         } = await run<StackAdoption>(place, "adopt", "--folder", tree);
         const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
         const story = JSON.stringify({ edits, edited, refused });
-        expect(refused.map(({ reason }) => reason).toSorted(), story).toEqual(reasons.toSorted());
-        expect(edited, story).toHaveLength(edits.length - reasons.length);
+        expect(refused.map(({ reason }) => reason).toSorted(), `in ${story}`).toEqual(
+          reasons.toSorted(),
+        );
+        expect(edited, `in ${story}`).toHaveLength(edits.length - reasons.length);
 
         const texts = changed.map(async (file) => [
           file.path,

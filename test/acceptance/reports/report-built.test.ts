@@ -35,8 +35,9 @@ describeReal("drift of overlays and charts, at a real Gitea", () => {
 
   test("B6: one pull request edits overlay, values and plain file, and its merge leaves no drift", async () => {
     const opened = await open();
-    for (const name of ["built-colours", "shop-app", "plain"])
+    for (const name of ["built-colours", "shop-app", "plain"]) {
       await edit(opened, name, { value: "grey" });
+    }
     expect((await untilProposed(opened)).title).toMatch(/^Adopt 3 changes/);
     expect(await editedFiles(opened)).toEqual([
       "chart/values.yaml +1 -1",
@@ -99,8 +100,9 @@ describeReal("drift of overlays and charts, at a real Gitea", () => {
     );
     const published = [body, ...texts].join("\n");
     expect(published).toContain("(hidden)");
-    for (const value of [password, btoa(password), domain, "rotated-by-hand"])
+    for (const value of [password, btoa(password), domain, "rotated-by-hand"]) {
       expect(published).not.toContain(value);
+    }
   });
 });
 

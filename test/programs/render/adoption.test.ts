@@ -5,6 +5,7 @@ import type { AdoptableDrift } from "../../../src/core/adopt/adoption.ts";
 import type { Json } from "../../../src/core/object/json.ts";
 import { CHART, OVERLAYS } from "../../support/adopt/built-repository.ts";
 import { openFakeStack } from "../../support/agent/fake-stack.ts";
+import { EVERY_MS, OFFERING, pass, revert } from "../../support/agent/offer-world.ts";
 import {
   chart,
   type Files,
@@ -184,6 +185,16 @@ test.each<[string, Case, string]>([
   ],
   ["a value that Git has by now", { drifts: [web("/spec/replicas", 1)] }, "already"],
   ["a broken build", { files: withProd("  - path: missing.yaml\n") }, "render-failed"],
+  [
+    "text that ends in a line break",
+    {
+      drifts: [
+        map("shop-settings", "/data/colour", "a\nb\n"),
+        map("shop-settings", "/data/size", "c\n"),
+      ],
+    },
+    expect.stringMatching(/^prod.* colour: \| a b size: \| c # [^#]*$/),
+  ],
   ["a search that is over", { isCancelled: () => true }, "search-limit"],
 ])("kustomize: %s", async (_, input, expected) => {
   expect(await adopt(PROD, input)).toEqual(expected);
@@ -247,4 +258,27 @@ test("Helm: a packaged dependency's default is overridden in the chart that wrap
   expect(await adopt("app/Chart.yaml", { files, drifts, valuesFiles: [] })).toBe(
     "app/values.yaml db: greeting: hi",
   );
+});
+
+test("polling an unchanged pull request renders nothing", async () => {
+  let renders = 0;
+  const renderers = (await openRenderStack()).renderers.map((each) => ({
+    ...each,
+    async prepare(...input: Parameters<typeof each.prepare>) {
+      renders += 1;
+      return each.prepare(...input);
+    },
+  }));
+  const world = openFakeStack({ config: OFFERING, renderers });
+  world.source.commit({
+    "kustomization.yaml": "resources: [a.yaml]\n",
+    "a.yaml": 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { x: "1" }\n',
+  });
+  await pass(world);
+  await revert(world, "2");
+  renders = 0;
+  await world.clock.pass(EVERY_MS);
+  await world.stack.pullRequests.settle();
+  expect(world.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
+  expect(renders).toBe(0);
 });

@@ -12,7 +12,7 @@ import {
 import { findChange } from "../changes.ts";
 import type { TextChange } from "../text/text-change.ts";
 import { type Image, imagesOf } from "./image.ts";
-import { jsonPatchOf, mergePatchOf, mergeValueOf, pointerOf } from "./patches.ts";
+import { inlinePatch, jsonPatchOf, mergePatchOf, mergeValueOf, pointerOf } from "./patches.ts";
 import type { FieldGoal } from "./proof.ts";
 import {
   editSource,
@@ -100,8 +100,9 @@ function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
 
 function newEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
   const images = imagesOf(goal);
-  if (images !== undefined)
+  if (images !== undefined) {
     return [append(root, "images", withImage({ name: images.from.name }, images.from, images.to))];
+  }
   return isReplicaCount(goal)
     ? [append(root, "replicas", { name: baseNameOf(goal, root), count: goal.live ?? null })]
     : [];
@@ -132,7 +133,11 @@ function* patchEdits(
   for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
     const inline = openSourceText(overlay.path, textAt(entry, "patch"));
     for (const { text } of inline === undefined ? [] : editsOf(inline)) {
-      yield* editSource(overlay, { kind: "set", steps: ["patches", index, "patch"], value: text });
+      yield* editSource(overlay, {
+        kind: "set",
+        steps: ["patches", index, "patch"],
+        value: inlinePatch(text),
+      });
     }
   }
   for (const file of ownFiles) yield* editsOf(file);
@@ -165,8 +170,9 @@ function documentChanges(
   if (
     textAt(document, "kind") !== goal.object.id.kind ||
     !mayName(goal, textAt(document, "metadata", "name"))
-  )
+  ) {
     return [];
+  }
   const change = findChange(document, [], {
     path: goal.path,
     live,
@@ -185,7 +191,9 @@ function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
   );
   const targets = [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])];
   return targets.flatMap((target) =>
-    patches.map((patch) => append(root, "patches", { target, patch: yamlText(patch) })),
+    patches.map((patch) =>
+      append(root, "patches", { target, patch: inlinePatch(yamlText(patch)) }),
+    ),
   );
 }
 

@@ -1,6 +1,7 @@
 import { escapePathComponent } from "fast-json-patch";
 import { isJsonObject, type Json, type JsonObject, type Step, valueAt } from "../../object/json.ts";
 import { nest } from "../changes.ts";
+import { openText } from "../text/document.ts";
 import { withChange } from "../text/text-change.ts";
 import type { FieldGoal } from "./proof.ts";
 
@@ -38,10 +39,25 @@ export function jsonPatchOf({ object: { body }, path, change }: FieldGoal): read
   });
   if (change.kind === "remove") return [...tests, { op: "remove", path: pointerOf(steps) }];
   const value = valueAt(withChange(body, change), ...steps) ?? null;
-  if (valueAt(body, ...steps) !== undefined)
+  if (valueAt(body, ...steps) !== undefined) {
     return [...tests, { op: "replace", path: pointerOf(steps), value }];
-  const place = typeof steps.at(-1) === "number" ? steps.with(-1, "-") : steps;
+  }
+  const place = typeof steps.at(-1) === "number" ? [...steps.slice(0, -1), "-"] : steps;
   return [...tests, { op: "add", path: pointerOf(place), value }];
+}
+
+/** kustomize trims an inline patch, which would drop the final line break of a block of text at its end. */
+export function inlinePatch(text: string): string {
+  const isAtRisk =
+    endsInLineBreak(openText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
+  return isAtRisk ? `${text}# kustomize needs this line to keep the final line break.\n` : text;
+}
+
+function endsInLineBreak(value: Json | undefined): boolean {
+  if (typeof value === "string") return value.endsWith("\n");
+  return (
+    typeof value === "object" && value !== null && endsInLineBreak(Object.values(value).at(-1))
+  );
 }
 
 export function pointerOf(steps: readonly Step[]): string {

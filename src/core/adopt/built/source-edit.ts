@@ -24,8 +24,9 @@ export interface SourceEdit {
 
 /** `undefined` for a file that is missing, too large, encrypted or not valid YAML. */
 export function openSourceText(path: string, text: string | undefined): SourceText | undefined {
-  if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text))
+  if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
     return undefined;
+  }
   const open = openText(text);
   return open && { ...open, path };
 }
