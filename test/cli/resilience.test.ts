@@ -180,7 +180,7 @@ test.concurrent(
     context.onTestFinished(async () => git.close());
     async function start(name: string): Promise<Replica> {
       return set.start([
-        { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile } },
+        { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile, mirror: true } },
       ]);
     }
     const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });

@@ -1,6 +1,5 @@
 import { SourceError } from "../../core/base/errors.ts";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
-import { isRemoteUrl } from "../../core/source/address.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 
 /** Why a tip does not descend from the revision before it. */
@@ -38,7 +37,7 @@ export async function findRewrite(
 }
 
 /** Whether a mirror that lags would look the same. A tag or commit in the configuration may go back on purpose. */
-export function mayBeLag(rewrite: Rewrite, { url, tag, commit }: SourceConfig): boolean {
-  if (!isRemoteUrl(url) || commit !== undefined) return false;
+export function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
+  if (mirror !== true || commit !== undefined) return false;
   return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";
 }

@@ -201,7 +201,9 @@ export class SourceTracker {
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       // The recorded commit may be from before its key was removed.
-      if (this.#hasCaughtUp || error.code === "unverified-commit") return undefined;
+      const mayLag =
+        this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
+      if (this.#hasCaughtUp || (error.retry !== "after-wait" && !mayLag)) return undefined;
       return new SourceError(
         error.code,
         `nothing is applied until commit ${shortCommit(before)}, which the cluster records, can be read: ${error.message}`,
@@ -220,7 +222,7 @@ export class SourceTracker {
     if (!this.#hasCaughtUp && mayBeLag(rewrite, config.source)) {
       return new SourceError(
         "behind-cluster",
-        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(before)}, which the cluster records. Wait if the repository is a mirror that lags. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
+        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(before)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
       );
     }
     if (!isBranch) return undefined;

@@ -229,6 +229,8 @@ export interface SourceConfig extends SourceRef {
   /** An HTTPS or SSH URL, or a folder (bare or not) relative to the config file. */
   readonly url: string;
   readonly githubApp?: GitHubAppConfig | undefined;
+  /** The repository may lag behind the commit that the cluster records. */
+  readonly mirror?: boolean | undefined;
   readonly sshKeyFile?: string | undefined;
   readonly knownHostsFile?: string | undefined;
   /** When set, only commits signed by a key in this file are read. */

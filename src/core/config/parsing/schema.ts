@@ -97,6 +97,7 @@ const source = section({
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),
   caFile: plain.optional(),
+  mirror: z.boolean().optional(),
   githubApp: section({
     appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
     privateKeyFile: plain,

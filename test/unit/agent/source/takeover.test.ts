@@ -14,9 +14,10 @@ async function sync({ stack }: FakeStack) {
 }
 
 /** The standby knows only the old commit. The leader has applied a newer one that drops `y`. */
-async function openReplicas() {
+async function openReplicas(settings = {}) {
   const leader = openFakeStack();
   const standby = openFakeStack({ like: { ...leader, source: new FakeSource() } });
+  Object.assign(standby.stack.setup.config.source, settings);
   setLeader(standby.stack, false);
   for (const each of [leader, standby]) {
     each.source.commit(OLD);
@@ -66,7 +67,7 @@ test("a tip that was fetched before the Lease was acquired is dropped", async ()
 });
 
 test("a new leader waits for a mirror that lacks the recorded commit, and warns once", async () => {
-  const standby = await openReplicas();
+  const standby = await openReplicas({ mirror: true });
   setLeader(standby.stack, true);
   await sync(standby);
   await sync(standby);
@@ -90,7 +91,7 @@ test.each([
 ])(
   "a new leader starts from its cached recorded commit, then sees a tip: %j",
   async ({ relation, tipMs, isApplied }) => {
-    const standby = await openReplicas();
+    const standby = await openReplicas({ mirror: true });
     const { source, stack, recorded } = standby;
     source.commit(standby.newer);
     source.commit(OLD);
@@ -114,3 +115,15 @@ test("only a valid tip can be confirmed", async () => {
   stack.state.invalidate();
   expect((await stack.state.read()).content.revision).toBe(recorded);
 });
+
+test.each(["descendant", "diverged", "unknown"])(
+  "without source.mirror, a new leader follows a force-push with a warning: %s",
+  async (relation) => {
+    const standby = await openReplicas();
+    standby.source.relation = relation;
+    setLeader(standby.stack, true);
+    await sync(standby);
+    expect(standby.stack.status).toMatchObject({ inSync: true, revision: standby.source.tip });
+    expect(standby.warnings).toContainEqual(expect.stringContaining("is not a descendant"));
+  },
+);

@@ -205,7 +205,9 @@ describe("a tip that does not follow what is in force", () => {
     fake.source.commit(BETTER);
     await pass(fake);
     expect(fake.warnings).toEqual([
-      expect.stringMatching(/nothing is applied: .* --confirm-reset /),
+      expect.stringMatching(
+        /is not a descendant of .*: the previous revision is not in the repository; the history/,
+      ),
     ]);
   });
 
