@@ -1,7 +1,7 @@
 import { buildGraph } from "../../src/core/graph/graph.ts";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
-import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { decide } from "../support/plan/decide.ts";
+import { planPass } from "../support/plan/full-pass.ts";
 import { manifest } from "../support/plan/graph-builders.ts";
 import { appliedAt, lookOf, NEW, OLD } from "../support/plan/look-builder.ts";
 import { median } from "./median.ts";

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { learnChanges } from "../../src/core/plan/memory.ts";
 import { emptyStatus } from "../../src/core/status/empty-status.ts";
-import { StatusSummarizer, summarizePass } from "../../src/core/status/summary.ts";
+import { StatusSummarizer } from "../../src/core/status/summary.ts";
 import { takeDice } from "../simulation/dice.ts";
 import { checkedPlanner, decide } from "../support/plan/decide.ts";
+import { summarizePass } from "../support/plan/full-pass.ts";
 import { passRecord } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";

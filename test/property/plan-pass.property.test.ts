@@ -3,11 +3,10 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import type { JsonObject } from "../../src/core/object/json.ts";
 import { objectKey } from "../../src/core/object/object-id.ts";
-import { learnOutcomes } from "../../src/core/plan/memory.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
-import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { applyObject, editObject, patchOwners } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
+import { learnOutcomes, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -4,14 +4,13 @@ import type { Manifest } from "../../src/core/manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../src/core/object/object-id.ts";
 import type { Look } from "../../src/core/plan/model/look.ts";
 import type { Plan } from "../../src/core/plan/model/plan.ts";
-import { planPass } from "../../src/core/plan/plan-pass.ts";
 import { Planner } from "../../src/core/plan/planner.ts";
 import {
   type PassRecord,
   type PassSummary,
   StatusSummarizer,
-  summarizePass,
 } from "../../src/core/status/summary.ts";
+import { planPass, summarizePass } from "../support/plan/full-pass.ts";
 import type { Commit } from "./commit.ts";
 
 /** The incremental planner and summarizer. Each result is compared with one made from scratch, and a difference throws. */

@@ -29,20 +29,6 @@ const BACK_OFF = {
 
 const AFTER_DELETE_MS = 2_000;
 
-/** What a pass remembers for the next one: what it learned by looking, and what became of its writes. */
-export function learnOutcomes(
-  plan: Plan,
-  outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
-  look: Look,
-): ReadonlyMap<ObjectKey, ObjectMemory> {
-  const memory = new Map(look.memory);
-  for (const [key, learned] of learnChanges(plan, outcomes, look)) {
-    if (learned === undefined) memory.delete(key);
-    else memory.set(key, learned);
-  }
-  return memory;
-}
-
 /** The entries of `look.memory` that a pass changes; `undefined` removes one. */
 export function learnChanges(
   plan: Plan,

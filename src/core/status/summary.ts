@@ -109,11 +109,6 @@ export class StatusSummarizer {
   }
 }
 
-/** Summarizes every object from scratch. */
-export function summarizePass(record: PassRecord): PassSummary {
-  return new StatusSummarizer().summarize(record);
-}
-
 function summarizeStack(
   record: PassRecord,
   { objects, positions, areSettled }: ObjectSummary,

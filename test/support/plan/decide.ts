@@ -11,10 +11,10 @@ import type {
   ProbeAnswer,
 } from "../../../src/core/plan/model/look.ts";
 import type { Plan, Question } from "../../../src/core/plan/model/plan.ts";
-import { planPass } from "../../../src/core/plan/plan-pass.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalReading, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
+import { planPass } from "./full-pass.ts";
 import { keyOf, readingOf } from "./look-builder.ts";
 import { findChangedKeys } from "./look-changes.ts";
 import { briefQuestion, planLines } from "./plan-lines.ts";

@@ -7,7 +7,6 @@ import { valueAt } from "../../../src/core/object/json.ts";
 import { generationOf } from "../../../src/core/object/live-object.ts";
 import type { ObjectKey } from "../../../src/core/object/object-id.ts";
 import { objectKey } from "../../../src/core/object/object-id.ts";
-import { learnOutcomes } from "../../../src/core/plan/memory.ts";
 import type { Desired, Look, StackRules } from "../../../src/core/plan/model/look.ts";
 import { manifestAtKey } from "../../../src/core/plan/model/look.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
@@ -15,6 +14,7 @@ import type { RolloutReading } from "../../../src/core/rollout/reading.ts";
 import type { StepResult } from "../../../src/core/status/summary.ts";
 import type { Dice } from "../../simulation/dice.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
+import { learnOutcomes } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
 import {
   appliedAt,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { uidOf } from "../../../../src/core/object/live-object.ts";
-import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import {
   NO_MEMORY,
   type ObjectMemory,
   type WriteRefusal,
 } from "../../../../src/core/plan/model/look.ts";
 import type { StepResult } from "../../../../src/core/status/summary.ts";
+import { learnOutcomes } from "../../../support/plan/full-pass.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -2,16 +2,15 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../../src/core/object/sighting.ts";
-import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../src/core/plan/model/look.ts";
 import { manifestAtKey } from "../../../../src/core/plan/model/look.ts";
-import { planPass } from "../../../../src/core/plan/plan-pass.ts";
 import { Planner } from "../../../../src/core/plan/planner.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
 import { emptyStatus } from "../../../../src/core/status/empty-status.ts";
 import { StatusSummarizer } from "../../../../src/core/status/summary.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
+import { learnOutcomes, planPass } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
-import { summarizePass } from "../../../../src/core/status/summary.ts";
+import { summarizePass } from "../../../support/plan/full-pass.ts";
 import { OLD } from "../../../support/plan/look-builder.ts";
 import {
   driftOf,

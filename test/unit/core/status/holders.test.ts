@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
-import { planPass } from "../../../../src/core/plan/plan-pass.ts";
 import { findHolders } from "../../../../src/core/status/waits.ts";
+import { planPass } from "../../../support/plan/full-pass.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { appliedAt, lookOf } from "../../../support/plan/look-builder.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { learnOutcomes } from "../../../../src/core/plan/memory.ts";
 import type { IgnoreRule } from "../../../../src/core/released/ignore-rule.ts";
 import { findLeftFights } from "../../../../src/core/status/waits.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { every, MINUTE_MS, playFight } from "../../../support/drift/play-fight.ts";
 import { decide } from "../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -2,11 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import { NO_MEMORY } from "../../../../src/core/plan/model/look.ts";
 import type { OrphanPlan } from "../../../../src/core/plan/model/plan.ts";
-import {
-  type PassRecord,
-  type StepResult,
-  summarizePass,
-} from "../../../../src/core/status/summary.ts";
+import type { PassRecord, StepResult } from "../../../../src/core/status/summary.ts";
+import { summarizePass } from "../../../support/plan/full-pass.ts";
 import { OLD } from "../../../support/plan/look-builder.ts";
 import {
   blockerOf,

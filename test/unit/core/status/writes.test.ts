@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { summarizePass } from "../../../../src/core/status/summary.ts";
 import { listWrites } from "../../../../src/core/status/writes.ts";
+import { summarizePass } from "../../../support/plan/full-pass.ts";
 import { idFrom } from "../../../support/plan/graph-builders.ts";
 import {
   objectPlan,

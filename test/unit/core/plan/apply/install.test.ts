@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import { applyObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

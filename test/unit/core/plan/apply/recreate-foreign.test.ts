@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
-import { type StepResult, summarizePass } from "../../../../../src/core/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Answers, type Decided, decide } from "../../../../support/plan/decide.ts";
+import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, lookOf, memoryOf, OLD } from "../../../../support/plan/look-builder.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";

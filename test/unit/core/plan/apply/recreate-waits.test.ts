@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look, ObjectMemory, ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ProbeAnswer } from "../../../../../src/core/plan/model/look.ts";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Decided, decide } from "../../../../support/plan/decide.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, lookOf, memoryOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { valueAt } from "../../../../../src/core/object/json.ts";
 import { kindKey } from "../../../../../src/core/object/object-id.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, lookOf, NEW, NOW_MS, OLD } from "../../../../support/plan/look-builder.ts";
 import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";

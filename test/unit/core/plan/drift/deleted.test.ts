@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import { type StepResult, summarizePass } from "../../../../../src/core/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -1,12 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import {
   applyObject,
   editObject,
   patchOwners,
 } from "../../../../support/agent/server-side-apply.ts";
 import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

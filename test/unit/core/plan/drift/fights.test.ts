@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { every, FIGHT_RULES, MINUTE_MS, playFight } from "../../../../support/drift/play-fight.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

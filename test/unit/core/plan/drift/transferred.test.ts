@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { StepResult } from "../../../../../src/core/status/summary.ts";
 import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import type { Sighting } from "../../../../../src/core/object/sighting.ts";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import {
   EXTERNAL_FAULTS,
   type ExternalAnswer,
@@ -8,6 +7,7 @@ import {
 } from "../../../../../src/core/rollout/versions/external.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { type Answers, decide } from "../../../../support/plan/decide.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
 import { idFrom, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

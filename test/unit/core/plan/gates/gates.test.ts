@@ -1,9 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../../src/core/plan/model/look.ts";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import { decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

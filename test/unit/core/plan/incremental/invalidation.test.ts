@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { contentKeys } from "../../../../../src/adapters/digest/create-content-keys.ts";
 import { readHooks } from "../../../../../src/core/manifest/hook-annotations.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import { learnOutcomes } from "../../../../../src/core/plan/memory.ts";
 import type { Look } from "../../../../../src/core/plan/model/look.ts";
 import {
   applyObject,
@@ -10,6 +9,7 @@ import {
   withStatus,
 } from "../../../../support/agent/server-side-apply.ts";
 import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
+import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { AllowRule } from "../../../../../src/core/ownership/rules/allow-rules.ts";
-import { planPass } from "../../../../../src/core/plan/plan-pass.ts";
 import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,

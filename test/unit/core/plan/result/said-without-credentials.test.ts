@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { summarizePass } from "../../../../../src/core/status/summary.ts";
+import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   blockerOf,
   objectPlan,
