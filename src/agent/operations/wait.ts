@@ -39,7 +39,7 @@ export async function waitForCommit(
   let warning = "";
   while (!signal.aborted) {
     try {
-      const status = await readStoredStatus(setup, stack);
+      const { status } = await readStoredStatus(setup, stack);
       if (!containing.has(status.revision)) {
         onProgress({ status, hasCommit: false, isRolledOut: false });
         await source.findTip();

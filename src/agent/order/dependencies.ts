@@ -2,6 +2,7 @@ import { maySee } from "../../core/access/policy.ts";
 import { AgentError } from "../../core/base/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
+import { withoutReady } from "../../core/documents/status-predicates.ts";
 import type { Desired, StackWait } from "../../core/plan/model/look.ts";
 import { withDependencies } from "../../core/stacks/related.ts";
 import { checkDependency, waitForStack } from "../../core/stacks/rollout.ts";
@@ -74,7 +75,7 @@ export class StackDependencies {
     const atMs = (this.#opened?.atMs ?? -Infinity) + DISCOVERY_MS;
     const missesKind =
       this.#passAtMs < atMs &&
-      this.#parts.status.objects.some(({ blockers }) =>
+      withoutReady(this.#parts.status.objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
     return missesKind || this.#waits.length > 0

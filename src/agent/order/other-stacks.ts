@@ -1,7 +1,7 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import { assessWatch } from "../../core/inventory/agent-liveness.ts";
+import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liveness.ts";
 import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { Dependency } from "../../core/stacks/rollout.ts";
@@ -33,8 +33,10 @@ export class OtherStacks {
     if (local !== undefined && local.elector.otherHolder === undefined) {
       return { status: local.status, isAttended: !local.requests.hasEnded };
     }
-    const stored = await readStoredStatus(this.#setup, stack.name);
-    if (stored.watch?.state === "watched") return { status: stored, isAttended: true };
+    const { status: stored, isInherited } = await readStoredStatus(this.#setup, stack.name);
+    if (stored.watch?.state === "watched") {
+      return { status: isInherited ? await this.plan(stack) : stored, isAttended: true };
+    }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
     return { status, isAttended: local !== undefined || !(needsWrites || isAtRest(status)) };
@@ -52,7 +54,7 @@ export class OtherStacks {
 export async function readStoredStatus(
   { agentNamespace, ports, rules }: StackSetup,
   name: string,
-): Promise<StackStatus> {
+): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
   const id = parentId(name, agentNamespace);
   const [state, lease] = await Promise.all([
     ports.ownCluster.read({ id, apiVersion: "v1" }),
@@ -70,10 +72,9 @@ export async function readStoredStatus(
   const parent = state.kind === "present" ? state.object : undefined;
   const content = parent && readParent(parent);
   const status = readStatus(content?.status ?? "") ?? emptyStatus(name);
-  const watch = assessWatch({ lease, parent, manager: rules.manager, nowMs: ports.clock.now() });
+  const signs = { lease, parent, manager: rules.manager, nowMs: ports.clock.now() };
   // A leader records a revision before it applies it, and the status afterwards.
   const { rollout: _, ...outdated } = status;
-  return content?.revision === status.revision
-    ? { ...status, watch }
-    : { ...outdated, inSync: false, watch };
+  const known = content?.revision === status.revision ? status : { ...outdated, inSync: false };
+  return { status: { ...known, watch: assessWatch(signs) }, isInherited: isStatusInherited(signs) };
 }

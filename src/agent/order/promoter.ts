@@ -4,7 +4,7 @@ import { maskCredentials } from "../../core/base/masking.ts";
 import { formatTime } from "../../core/base/time.ts";
 import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { PromotionStatus, StackStatus } from "../../core/documents/status-document.ts";
-import { isOff } from "../../core/documents/status-predicates.ts";
+import { isOff, withoutReady } from "../../core/documents/status-predicates.ts";
 import { describePromotionRequest, explainPromotion } from "../../core/messages/promotion.ts";
 import {
   findPromotedTogether,
@@ -201,6 +201,7 @@ function findObstacle(status: StackStatus, commit: string): string | undefined {
   if (status.revision !== commit) return `${stack} is at another commit`;
   if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
   if (status.rollout === "pruning") return `${stack} has not finished pruning`;
-  const isSkipped = isOff(status) || status.objects.some(({ skip }) => skip !== undefined);
+  const isSkipped =
+    isOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
   return isSkipped ? `${stack} has skipped objects` : undefined;
 }

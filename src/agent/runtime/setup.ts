@@ -161,12 +161,7 @@ export function makeSetup(
       (other) => other.name !== stack.name && mayOverlap(stack, other.config),
     ),
     stacks: config.stacks,
-    readOnlySetupOf: (other) =>
-      makeSetup(
-        config,
-        { ...other, dependsOn: undefined },
-        { ...outside, ports: readOnlyPorts(outside.ports, outside.openSibling(other)) },
-      ),
+    readOnlySetupOf: (other) => makeReadOnlySetup(config, other, outside),
     openSibling: outside.openSibling,
     openRenderers: outside.openRenderers,
     stacksOnBranch: config.stacks.filter(
@@ -189,6 +184,15 @@ export function makeSetup(
     ports: { ...outside.ports, cluster: clusterFor(stack), ownCluster: outside.ports.cluster },
     renderers: outside.openRenderers(stack),
   };
+}
+
+function makeReadOnlySetup(
+  config: AgentConfig,
+  stack: StackConfig,
+  outside: SetupOutside,
+): StackSetup {
+  const ports = readOnlyPorts(outside.ports, outside.openSibling(stack));
+  return makeSetup(config, { ...stack, dependsOn: undefined }, { ...outside, ports });
 }
 
 function ignore(): undefined {

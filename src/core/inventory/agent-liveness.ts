@@ -41,6 +41,19 @@ export function assessWatch({ lease, parent, manager, nowMs }: WatchSigns): Watc
   }
 }
 
+/** The time that a new leader gets for its first pass, which writes nothing if the stored status is still true. */
+const FIRST_PASS_MS = 120_000;
+
+/** Whether the stored status is that of an earlier leader, and the present one may not have checked it yet. */
+export function isStatusInherited({ lease, parent, manager, nowMs }: WatchSigns): boolean {
+  if (lease.kind !== "present") return false;
+  const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
+  return (
+    nowMs - acquiredMs < FIRST_PASS_MS &&
+    (parseTime(lastWriteOf(parent, manager)) ?? 0) <= acquiredMs
+  );
+}
+
 /** Empty: nobody, or one who has shown no sign of life for longer than the Lease lasts. */
 function holderNow(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
   const durationMs = (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000;

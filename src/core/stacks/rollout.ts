@@ -1,7 +1,7 @@
 import { groupBy } from "../base/group-by.ts";
 import { shortCommit } from "../base/text.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isSettled } from "../documents/status-predicates.ts";
+import { isSettled, withoutReady } from "../documents/status-predicates.ts";
 import type { Graph } from "../graph/model/edge.ts";
 import { nameObjects } from "../messages/objects.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
@@ -15,7 +15,7 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   const hasErrors =
     status.refusals.some(({ id }) => id !== "") ||
     (status.problems.length > 0 && status.tip === status.revision);
-  if (hasErrors || !status.objects.every(isSettled)) return "incomplete";
+  if (hasErrors || !withoutReady(status.objects).every(isSettled)) return "incomplete";
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 

@@ -131,6 +131,20 @@ test("a dependency that waits for a held object is reported as a cycle", async (
   expect(reasons()).toEqual(["Stack/infra Cycle"]);
 });
 
+test("a status that the dependency's new leader has not checked yet is not trusted", async () => {
+  const { apps, cluster, clock, loops, reasons } = await start("another replica");
+  await loops.infra.stop();
+  cluster.remove("ConfigMap/shop/db");
+  const time = "2100-01-01T00:00:00Z";
+  cluster.put({
+    ...cluster.objects.get(keyFrom("Lease.coordination.k8s.io/agents/lockstep-infra")),
+    spec: { holderIdentity: "next", acquireTime: time, renewTime: time },
+  });
+  apps.source.commit({ "web.yaml": configMapText("web", "2") });
+  await clock.pass(5_000);
+  expect(reasons()).toEqual(["Stack/infra RollingOut"]);
+});
+
 test("the stored status of a dependency without a leader is not trusted", async () => {
   const { apps, cluster, clock, loops, reasons } = await start("another replica");
   await loops.infra.stop();
