@@ -93,8 +93,9 @@ export class Snapshot {
       if (heard?.isNow === true) this.#heard.set(key, { ...heard, isNow: false });
       this.#changed.add(key);
     }
-    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods])
+    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods]) {
       each.clear();
+    }
   }
 
   takeChanged(): Set<ObjectKey> {
@@ -116,11 +117,7 @@ export class Snapshot {
     const { object } = answer;
     switch (answer.ask) {
       case "object":
-        if (this.#held.has(object)) return;
-        this.#sightings.set(object, answer.value);
-        if (answer.reading !== undefined) this.#readings.set(object, answer.reading);
-        this.#fresh.add(object);
-        break;
+        return this.#addRead(answer);
       case "dependents":
         this.#dependents.set(object, answer.value);
         break;
@@ -161,6 +158,14 @@ export class Snapshot {
           typeof answer.value === "string" ? nowMs + MISSING_MS[answer.value] : Infinity,
         );
     }
+    this.#overlay(object);
+  }
+
+  #addRead({ object, value, reading }: Extract<QueryAnswer, { ask: "object" }>): void {
+    if (this.#held.has(object)) return;
+    this.#sightings.set(object, value);
+    if (reading !== undefined) this.#readings.set(object, reading);
+    this.#fresh.add(object);
     this.#overlay(object);
   }
 

@@ -4,6 +4,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
+  textAt,
 } from "../../../core/object/json.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 
@@ -79,7 +80,7 @@ const STATUS = [
 
 /** A pod with only what the rollout rules read: there are many of them, and most of a pod is its spec. */
 export function trimPod(pod: JsonObject): JsonObject {
-  const containers = listAt(pod, "spec", "containers").map((each) => pick(each, ["name", "image"]));
+  const containers = listAt(pod, "spec", "containers").map(trimContainer);
   const initContainers = listAt(pod, "spec", "initContainers").map((each) =>
     pick(each, ["name", "image", "restartPolicy"]),
   );
@@ -90,6 +91,14 @@ export function trimPod(pod: JsonObject): JsonObject {
     spec: { containers, ...(initContainers.length === 0 ? {} : { initContainers }) },
     status: pick(objectAt(pod, "status"), STATUS),
   };
+}
+
+/** A version rule's `podField` may read a variable such as `PGVERSION`. */
+function trimContainer(container: Json): JsonObject {
+  const env = listAt(container, "env").filter((each) =>
+    /version/i.test(textAt(each, "name") ?? ""),
+  );
+  return { ...pick(container, ["name", "image"]), ...(env.length > 0 && { env }) };
 }
 
 function pick(value: Json | undefined, keys: readonly string[]): JsonObject {

@@ -41,20 +41,15 @@ export const CLOUDNATIVE_PG: Integration = {
       "Backup.postgresql.cnpg.io",
       "Database.postgresql.cnpg.io",
       "DatabaseRole.postgresql.cnpg.io",
+      "Pooler.postgresql.cnpg.io",
       "Publication.postgresql.cnpg.io",
+      "ScheduledBackup.postgresql.cnpg.io",
       "Subscription.postgresql.cnpg.io",
     ].map((kind) => ({
       kind,
       field: "spec.cluster",
       target: "Cluster.postgresql.cnpg.io",
       gate: "ready",
-      optional: true,
-    })),
-    ...["Pooler.postgresql.cnpg.io", "ScheduledBackup.postgresql.cnpg.io"].map((kind) => ({
-      kind,
-      field: "spec.cluster",
-      target: "Cluster.postgresql.cnpg.io",
-      gate: "exists",
       optional: true,
     })),
     {

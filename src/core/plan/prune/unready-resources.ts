@@ -67,8 +67,9 @@ function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World
   const pods = lists.flat().filter((pod) => !isFinished(pod));
   if (pods.some((pod) => referencesOf(pod).has(objectKey(orphan)))) return true;
   // A pod's spec shows what it mounts, but not what it connects to.
-  if (pods.some((pod) => mayBelongTo(pod, ref.id, world)))
+  if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
     return !USED_BY_PODS.has(kindKey(orphan));
+  }
   // A running version without pods means that it runs where we cannot see it.
   return version.running.length > 0;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
@@ -107,6 +107,7 @@ test.each([
 ])(
   "beside an unready custom resource with %s, the action for a dropped %s is %s",
   (...[, kind, action, given]) => {
+    // The builder gives only Elastic groups a status subresource.
     const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
       spec: given.spec ?? "size: 2",
     });
@@ -116,7 +117,7 @@ test.each([
       ...given.status,
     });
     const live = [
-      { ...applied, metadata: { ...applied.metadata, generation: 2 } },
+      { ...applied, metadata: { ...objectAt(applied, "metadata"), generation: 2 } },
       appliedAt(manifest(`${kind}/shop/old`), OLD),
     ];
     expect(decide(lookOf({ git: [queue], live }), { pods: given.pods }).plan.orphans).toMatchObject(
