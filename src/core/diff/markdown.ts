@@ -8,7 +8,13 @@ import {
   markdownTable,
 } from "../messages/markdown.ts";
 import { diffLines } from "./lines.ts";
-import { changeVerb, distinctFailures, type Review, summarizeReview } from "./review.ts";
+import {
+  changeVerb,
+  distinctFailures,
+  type Failure,
+  type Review,
+  summarizeReview,
+} from "./review.ts";
 
 /** Fits a comment on every forge; GitHub has the lowest limit, 65,536. */
 export const MARKDOWN_LENGTH_MAX = 60_000;
@@ -69,10 +75,7 @@ function listTables(review: Review): readonly Table[] {
   return [
     {
       title: "Would fail",
-      rows: distinctFailures(review).map(
-        ({ where, code, message }) =>
-          `- ${where === "" ? "" : `${markdownCode(code === "validation" ? where : name(where))}: `}${markdownSentence(message)}`,
-      ),
+      rows: distinctFailures(review).map((each) => failureText(each, review)),
     },
     {
       title: "Rollout order",
@@ -94,6 +97,22 @@ function listTables(review: Review): readonly Table[] {
       ),
     },
   ];
+}
+
+const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
+  ["validation", "Invalid file"],
+  ["immutable", "Immutable field"],
+  ["prune-limit", "Prune limit"],
+  ["VersionUnsatisfiable", "Unsatisfiable version"],
+  ["TargetNotFound", "Missing dependency"],
+  ["Deadlock", "Deadlock"],
+]);
+
+function failureText({ where, code, message }: Failure, { name }: Review): string {
+  const title = FAILURE_TITLES.get(code) ?? "Cannot be applied";
+  const isNamed = code !== "validation" && message.includes(where);
+  const place = isNamed ? "" : `${markdownCode(code === "validation" ? where : name(where))} `;
+  return `- **${title}:** ${place}${markdownSentence(message)}`;
 }
 
 function actionText(object: ObjectStatus): string {
