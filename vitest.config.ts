@@ -12,14 +12,25 @@ const COMMON = {
   experimental: { fsModuleCache: true },
 };
 
+/** Saves CPU in tests that run the whole agent. It can slow tight loops, so tests that time those go without. */
+const V8_FLAGS = "test/support/runner/v8-flags.ts";
+
 /** CPU-bound tests. Projects with a different number of workers need their own group. */
 const IN_MEMORY = { ...COMMON, pool: "threads", maxWorkers: "100%", sequence: { groupOrder: 1 } };
 
 /** Tests that share the CPU with the servers and programs they start. */
 const WITH_PROCESSES = { ...COMMON, maxWorkers: 2, sequence: { groupOrder: 3 } };
 
+/** Tests that wait for pods, Leases and timers about a third of the time. Each worker's servers take 1 GiB. */
+const OFTEN_WAITING = {
+  ...COMMON,
+  maxWorkers: 3,
+  testTimeout: 120_000,
+  sequence: { groupOrder: 4 },
+};
+
 const CONTROL_PLANE = {
-  setupFiles: [...COMMON.setupFiles, "test/real/worker-setup.ts"],
+  setupFiles: [...COMMON.setupFiles, V8_FLAGS, "test/real/worker-setup.ts"],
   // Concurrent scenarios spend most of their time waiting for pods.
   maxConcurrency: 10,
 };
@@ -37,7 +48,7 @@ const TIMED =
 
 /** These keep the CPU busy and leave thousands of objects behind. */
 const RANDOM =
-  "test/acceptance/*/{adopt-many,attribution,preview,restart-faults,restart-stories,skew-sample,transfer-fuzz}.test.ts";
+  "test/acceptance/*/{adopt-built,adopt-many,attribution,preview,restart-faults,restart-stories,skew-sample,transfer-fuzz}.test.ts";
 
 /** `npm test`: these need only Node and Git. */
 const BASIC = [
@@ -55,6 +66,7 @@ const BASIC = [
     test: {
       ...IN_MEMORY,
       name: "laws",
+      setupFiles: [...COMMON.setupFiles, V8_FLAGS],
       testTimeout: 180_000,
       include: ["test/{property,simulation}/**/*.test.ts"],
     },
@@ -80,6 +92,7 @@ const REAL = [
       name: "alone",
       include: [RUNS_ALONE],
       ...CONTROL_PLANE,
+      setupFiles: CONTROL_PLANE.setupFiles.filter((file) => file !== V8_FLAGS),
       sequence: { groupOrder: 2 },
     },
   },
@@ -111,7 +124,7 @@ const REAL = [
   },
   {
     test: {
-      ...WITH_PROCESSES,
+      ...OFTEN_WAITING,
       name: "cli",
       include: ["test/cli/**/*.test.ts"],
       exclude: [STANDALONE_CLI],
@@ -120,13 +133,11 @@ const REAL = [
   },
   {
     test: {
-      ...WITH_PROCESSES,
+      ...OFTEN_WAITING,
       name: "cluster",
       include: ["test/acceptance/**/*.test.ts"],
       exclude: [RUNS_ALONE, TIMED, RANDOM],
       ...CONTROL_PLANE,
-      testTimeout: 120_000,
-      sequence: { groupOrder: 4 },
     },
   },
   { test: { ...WITH_PROCESSES, ...CONTROL_PLANE, name: "timed", include: [TIMED] } },

@@ -1,5 +1,7 @@
-/** Enough that each kind of commit, edit and kill comes several times. */
-const SEEDS = 20;
+import { suiteSize } from "../support/runner/soak.ts";
+
+/** Enough that each kind of commit, edit and kill occurs. */
+const SEEDS = suiteSize({ sample: 10, soak: 20 });
 
 /** The seeds to play: all of the sample, or with `SAMPLE_SEED` only that one. `SAMPLE_SEEDS` takes more of them. */
 export function sampleSeeds(): readonly number[] {

@@ -18,6 +18,7 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import {
   drawEdits,
   type MadeEdit,
@@ -30,7 +31,7 @@ import { untilSeen } from "../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../support/time/movable-clock.ts";
 
 const EVERY_MS = 1_000;
-const BATCHES = 5;
+const BATCHES = suiteSize({ sample: 2, soak: 5 });
 /** A pull request offers a hundred at most. */
 const EDITS = 60;
 const ENFORCED = 40;
@@ -55,14 +56,14 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
     return { ...opened, clock, clone };
   }
 
-  test("B6: under observe 300 random edits of many styles are merged from pull requests: zero drift, and no write", {
+  test(`B6: under observe ${BATCHES * EDITS} random edits of many styles are merged from pull requests: zero drift, and no write`, {
     timeout: 180_000,
   }, async () => {
     const scene = await open("observe");
     const { stack } = scene;
     const mark = await auditMark();
     const all = drawEdits(takeDice(1), BATCHES * EDITS, { namespace: stack.namespace });
-    expect(all).toHaveLength(300);
+    expect(all).toHaveLength(BATCHES * EDITS);
     for (let batch = 0; batch < BATCHES; batch += 1) {
       const edits = all.slice(batch * EDITS, (batch + 1) * EDITS);
       const status = await adopt(scene, edits);

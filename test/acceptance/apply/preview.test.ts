@@ -32,7 +32,7 @@ describeReal("Preview", () => {
   test.skipIf(stateRanges().length === 1)(
     "B3: the random states hold every kind of write, many times",
     () => {
-      const least = suiteSize({ sample: 4, soak: 10 });
+      const least = suiteSize({ sample: 2, soak: 10 });
       const often = [...planned]
         .filter(([, count]) => count >= least)
         .map(([requests]) => requests);

@@ -5,13 +5,18 @@ import { idIn, manifestFiles, targetIn } from "../../support/manifests/kube-mani
 import { drawHistory } from "../../support/ownership/draw-history.ts";
 import { type FieldRecord, judgeNames } from "../../support/ownership/field-record.ts";
 import { playHistory } from "../../support/ownership/play-history.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
+
+const DEFAULT_RANGE = suiteSize({ sample: "0-119", soak: "0-319" });
 
 /** Seeds to play: `ATTRIBUTION_SEEDS=7` or `0-299`. */
 function seeds(): readonly number[] {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
-  const [first = "0", last = first] = (process.env["ATTRIBUTION_SEEDS"] ?? "0-319").split("-");
+  const [first = "0", last = first] = (process.env["ATTRIBUTION_SEEDS"] ?? DEFAULT_RANGE).split(
+    "-",
+  );
   const start = Number(first);
   return Array.from({ length: Number(last) - start + 1 }, (_, index) => start + index);
 }

@@ -118,6 +118,8 @@ export async function sayTurn(command: string, place: TalkPlace): Promise<readon
       TMPDIR: join(place.folder, TEMPORARY_FOLDER),
       KUBECONFIG: place.kubeconfig,
       LC_ALL: "C",
+      // kubectl ends too soon to need garbage collection, which takes a fifth of its CPU time.
+      GOGC: "off",
     },
     stdio: ["ignore", "pipe", "pipe"],
   });
