@@ -21,7 +21,8 @@ export function isObserved(reading: RolloutReading): boolean {
   if (setting === "ignored") return true;
   const isRequired = setting === undefined ? mustObserve(reading) : setting === "required";
   const observed = observedIn(valueAt(object, "status"));
-  const isCurrent = observed === undefined ? !isRequired : observed >= generation;
+  const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
+  const isCurrent = observed === undefined ? isAbsent && !isRequired : observed >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
 }
 

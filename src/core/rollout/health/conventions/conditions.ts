@@ -9,6 +9,8 @@ const REQUIRED =
 const REQUIRED_PART = /(?:Healthy|Updated|UpToDate)$/;
 /** False for an idle or finished object too. */
 const OPTIONAL = /(?:Active|Enabled|Running)$/;
+const ENDINGS = ["Complete", "Completed", "Succeeded", "Successful"];
+
 /** Most other error reasons also occur while an object waits for another one. */
 const FINAL_REASON = /^Failed$|Invalid|Terminal|Fatal|DeadlineExceeded/;
 
@@ -40,7 +42,11 @@ function latestConditions(holder: Json): ReadonlyMap<string, Json> {
 
 function readList(holder: Json, kind: string): readonly Sign[] {
   const isReady = isSummedUp(holder);
-  return [...latestConditions(holder)].flatMap(([type, condition]) => {
+  const conditions = latestConditions(holder);
+  const hasEnded = ENDINGS.some((type) => textAt(conditions.get(type), "status") === "True");
+  return [...conditions].flatMap(([type, condition]) => {
+    // Some operators leave Running true after the end of a run.
+    if (type === "Running" && hasEnded && textAt(condition, "reason") !== "Running") return [];
     const meaning =
       textAt(condition, "status") === "True"
         ? meaningIfTrue(condition, kind, isReady)

@@ -9,6 +9,7 @@ import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
 import {
   findStateFields,
+  readActiveFlag,
   readCounts,
   readFlags,
   readGenerations,
@@ -49,6 +50,7 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
       ({ meaning }) => meaning !== "unknown" || !isSummedUp(status),
     ),
     ...readFlags(status),
+    ...readActiveFlag(status, kind),
     ...readCounts(reading),
     ...readNestedCounts(status),
     ...(isSummedUp(status) ? [] : readUnfinishedComponents(status)),

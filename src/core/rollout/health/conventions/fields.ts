@@ -3,12 +3,14 @@ import {
   isJsonList,
   type Json,
   type JsonObject,
+  listAt,
   numberAt,
   objectAt,
   textAt,
   valueAt,
 } from "../../../object/json.ts";
 import type { RolloutReading } from "../../reading.ts";
+import { isSummedUp } from "./conditions.ts";
 import { isBadWord, isBusyFlag, meaningOf, type Sign } from "./vocabulary.ts";
 
 const MAIN_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
@@ -85,7 +87,17 @@ export function readFlags(status: JsonObject): readonly Sign[] {
   const busy = Object.keys(status)
     .filter((key) => status[key] === true && !NOT_CURRENT.test(key) && isBusyFlag(key))
     .map((key): Sign => ({ meaning: "waiting", message: `${pathText(["status", key])} is true` }));
-  return [...flags, ...errors, ...busy];
+  const lists = ["errors", "problems"]
+    .filter((key) => listAt(status, key).length > 0)
+    .map((key): Sign => ({ meaning: "waiting", message: `status.${key} is not empty` }));
+  return [...flags, ...errors, ...busy, ...(isSummedUp(status) ? [] : lists)];
+}
+
+/** An idle object is inactive too, so only `true` is a sign. For a job it means unfinished. */
+export function readActiveFlag(status: JsonObject, kind: string): readonly Sign[] {
+  return status["active"] === true
+    ? [{ meaning: meaningOf("active", kind), message: "status.active is true" }]
+    : [];
 }
 
 export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {

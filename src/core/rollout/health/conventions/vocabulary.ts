@@ -24,7 +24,7 @@ const BUSY = wordSet(
 );
 
 const READY = wordSet(`
-  accepted active admitted applied attached available bound complete completed connected deployed done enabled
+  accepted accomplished active admitted applied attached available bound complete completed connected deployed done enabled
   established finished green healthy installed ok online operational programmed provisioned ready reconciled resolved running
   stable succeeded success successful synced synchronized uptodate valid`);
 

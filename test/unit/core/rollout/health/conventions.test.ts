@@ -33,7 +33,7 @@ test("outside the catalogue, under 5% of unhealthy states open a gate and under 
   ).toEqual([]);
 });
 
-test("on the held-out operators, one unhealthy state opens a gate and a third of the healthy ones hold it", () => {
+test("on the held-out operators, one unhealthy state opens a gate and ten healthy ones hold it", () => {
   const states = readStates("held-out");
   expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
   const healthy = states.filter(({ label }) => label === "ready");
@@ -41,7 +41,7 @@ test("on the held-out operators, one unhealthy state opens a gate and a third of
   const opened = unhealthy.filter((state) => judgeState(state) === "ready");
   const held = healthy.filter((state) => judgeState(state) !== "ready");
   // A tuned figure in docs/concepts/health.md. The held-out figure there is the first run, and is never updated.
-  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([1, 65, 15, 44]);
+  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([1, 65, 10, 44]);
   expect(
     states.filter((state) => state.label !== "failed" && judgeState(state) === "failed"),
   ).toEqual([]);
@@ -49,6 +49,10 @@ test("on the held-out operators, one unhealthy state opens a gate and a third of
 
 test.each([
   "waiting | Running=True:Running",
+  "ready | | active: true",
+  "waiting | | active: false",
+  "waiting | | active: true, problems: [dangling]",
+  "ready | Ready=True | errors: [earlier]",
   "ready | Running=True:Successful",
   "ready | Running=True:Running | phase: Running",
   "waiting | Available=True | agent: {state: Updating}",
@@ -132,4 +136,15 @@ test.each([
 ])("%s holds the gate although Ready is true", (fields, message) => {
   const { object } = parseState(KIND, `| Ready=True | ${fields}`);
   expect(briefVerdict(assessHealth(readingOf(object)))).toBe(`NotReady: status.${message}`);
+});
+
+test.each([
+  ["Backup.example.com", "ready | Running=True Complete=True"],
+  ["Backup.example.com", "waiting | Running=True Complete=False"],
+  ["Backup.example.com", "waiting | Running=True:Running Successful=True"],
+  ["Backup.example.com", "waiting | | active: true"],
+  [KIND, "waiting | Ready=True | observedGeneration: 7c9f"],
+])("%s: %s", (kind, line) => {
+  const state = parseState(kind, line);
+  expect(judgeState(state)).toBe(state.label);
 });
