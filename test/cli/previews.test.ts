@@ -132,6 +132,23 @@ describeReal("Previews on Gitea", () => {
     expect(await world().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
   }, 150_000);
 
+  test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
+    const { expect } = context;
+    const shop = await open(context);
+    const first = await shop.commit("main", {
+      "base/kustomization.yaml": "resources: [web.yaml]\n",
+      "base/web.yaml": app("web", "1.0.0"),
+      "shop/kustomization.yaml": "resources: [../base]\nnamePrefix: eu-\n",
+    });
+    shop.start();
+    await shop.synced(first);
+    const text = await shop.previewOf(
+      await shop.propose("bump", { "base/web.yaml": app("web", "1.1.0") }),
+    );
+    expect(text).toMatch(/eu-web` \| change, \*\*pods restart/);
+    expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
+  });
+
   test.concurrent("a preview holds no secret and no live value from outside the stack, and values stay text", async (context) => {
     const { expect } = context;
     const shop = await open(context, {

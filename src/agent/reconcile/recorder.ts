@@ -176,8 +176,9 @@ export class Recorder {
     this.#counted = status;
     const phases = new Map<string, number>();
     const others = withoutReady(status.objects);
-    if (others.length < status.objects.length)
+    if (others.length < status.objects.length) {
       phases.set("Ready", status.objects.length - others.length);
+    }
     for (const { phase } of others) phases.set(phase, (phases.get(phase) ?? 0) + 1);
     metrics.phases(stack, phases);
     const contested = status.fights.filter((each) => each.contested).slice(0, CONTESTED_MAX);

@@ -1,4 +1,4 @@
-import { PreviewPublisher } from "../../agent/previews/publisher.ts";
+import type { PreviewPublisher } from "../../agent/previews/publisher.ts";
 import type { LiveView } from "../../agent/reconcile/live-view.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Parsed, Problem } from "../../core/base/problem.ts";

@@ -44,8 +44,9 @@ export class Receipts {
   /** The text to store. */
   get text(): string {
     // Sorted by object, so that every process stores the same text and a changed receipt keeps its place.
-    if (!this.#isSorted)
+    if (!this.#isSorted) {
       this.#receipts = new Map([...this.#receipts].toSorted(([a], [b]) => compareText(a, b)));
+    }
     this.#isSorted = true;
     this.#text ??= [...this.#receipts.values()].slice(0, RECEIPTS_MAX).join("");
     return this.#text;

@@ -79,6 +79,8 @@ function answer(look: Look, question: Question, answers: Answers): Look {
       return answerExternal(look, externalKey(question), answers);
     case "source":
       return answerSource(look, question, answers);
+    case "stacks":
+      return { ...look, stackWaits: [] };
     case "manifest-at":
       return loseCommit(look, key, question.commit);
   }

@@ -25,8 +25,9 @@ import { findStop } from "./stop.ts";
 export function decideObject(item: ObjectCase, world: World): ObjectPlan {
   if (item.ended !== undefined) return describePlan(item, world, NOTHING_DECIDED);
   const stop = findStop(item, world);
-  if (stop !== undefined)
+  if (stop !== undefined) {
     return describePlan(item, world, withHeldStep(item, { ...NOTHING_DECIDED, ...stop }, world));
+  }
   const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, world);
   if (item.skipping.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, isAsking: drift.isAsking, isSkipped: true };

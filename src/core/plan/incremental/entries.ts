@@ -141,8 +141,9 @@ export class Entries {
       (key) => this.get(String(key))?.key ?? [],
     );
     for (const entry of this.#byApplied.get(revision)) {
-      if (entry.manifest.digest === undefined)
+      if (entry.manifest.digest === undefined) {
         entry.applied = { revision, manifest: entry.manifest };
+      }
     }
     const next = look.desired.revision;
     const returning = next === revision ? [] : this.#byApplied.get(next);
