@@ -3,6 +3,7 @@ import { dequal } from "dequal";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../src/core/object/sighting.ts";
+import { PlanState } from "../../../src/core/plan/incremental/state.ts";
 import type {
   DryRunAnswer,
   FoundDependents,
@@ -203,4 +204,11 @@ export function checkedPlanner(): (look: Look) => Plan {
     before = look;
     return plan;
   };
+}
+
+/** The plan context with every object described, and none decided. */
+export function worldOf(look: Look) {
+  const state = new PlanState(look);
+  Array.from(state.observe(look, []));
+  return state.world;
 }

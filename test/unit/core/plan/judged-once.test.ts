@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { isSettledByOthers } from "../../../../src/core/plan/desired/live-match.ts";
-import { PlanState } from "../../../../src/core/plan/incremental/state.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
+import { worldOf } from "../../../support/plan/decide.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, lookOf } from "../../../support/plan/look-builder.ts";
 import { partyOf, workload } from "../../../support/rollout/rollout-builders.ts";
@@ -34,7 +34,7 @@ test("whether others made an object what Git wants is compared once a look", () 
   const settings = manifest("ConfigMap/shop/settings", { rest: "data: {size: '2'}" });
   const { object, count } = counting(appliedAt(settings), "data");
   const look = lookOf({ git: [settings], live: [object], rules: { mode: "observe" } });
-  const item = new PlanState(look).world.cases.get(keyFrom("ConfigMap/shop/settings"));
+  const item = worldOf(look).cases.get(keyFrom("ConfigMap/shop/settings"));
   const first = isSettledByOthers(item);
   const looks = count();
   expect([isSettledByOthers(item), looks > 0, count()]).toEqual([first, true, looks]);

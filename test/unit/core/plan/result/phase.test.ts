@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { PlanState } from "../../../../../src/core/plan/incremental/state.ts";
 import type { ObjectMemory } from "../../../../../src/core/plan/model/look.ts";
 import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/result/decision.ts";
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
 import { assessProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import { worldOf } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { keyOf, lookOf, memoryOf, NEW, NOW_MS } from "../../../../support/plan/look-builder.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
@@ -65,7 +65,7 @@ function phaseOf(seen: Seen): PhaseDecision {
     memory: memoryOf({ [key]: { appliedRevision, ...seen.memory } }),
   });
   const readings = new Map(seen.isUnread === true ? [] : [[key, seen.reading] as const]);
-  const world = new PlanState({ ...look, readings }).world;
+  const world = worldOf({ ...look, readings });
   const item = world.cases.get(key);
   if (item === undefined) throw new Error(`no case of ${key}`);
   return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, world);
