@@ -18,8 +18,11 @@ const ANSWER_MS = 2_000;
 /** How long a dependency's tip is reused while neither stack moves to another commit. */
 const TIP_MS = 60_000;
 
-/** Discovery reports a kind as missing for up to a second after a dependency has installed its CRD. */
-const DISCOVERY_MS = 1_500;
+/**
+ * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
+ * it and the retry of a watch all lag behind a new CRD, and some operators install their CRDs after they start.
+ */
+const NEW_KIND_MS = 15_000;
 
 interface Parts {
   readonly setup: StackSetup;
@@ -72,7 +75,7 @@ export class StackDependencies {
   }
 
   get retryAtMs(): number | undefined {
-    const atMs = (this.#opened?.atMs ?? -Infinity) + DISCOVERY_MS;
+    const atMs = (this.#opened?.atMs ?? -Infinity) + NEW_KIND_MS;
     const missesKind =
       this.#passAtMs < atMs &&
       withoutReady(this.#parts.status.objects).some(({ blockers }) =>

@@ -167,3 +167,18 @@ test.each([
   expect(objects.map((each) => each.action)).toEqual([action, action]);
   expect(cluster.writes()).toEqual([]);
 });
+
+test.each([
+  [10_000, true],
+  [20_000, false],
+])("%i ms after the rollout, a sync still waits for a kind: %s", async (delayMs, isWaiting) => {
+  const { apps, cluster, clock, reasons } = await start("this process");
+  cluster.notServed.add("Boat.sea.example");
+  apps.source.commit({
+    "web.yaml": configMapText("web", "1"),
+    "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
+  });
+  await clock.pass(delayMs);
+  expect(reasons()).toEqual([]);
+  expect(apps.stack.hasFinished).toBe(!isWaiting);
+});
