@@ -1,7 +1,9 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
 import { liveObject, readingOf } from "./rollout-builders.ts";
+
+const FIXTURES = new URL("../../fixtures/health/", import.meta.url);
 
 export interface HealthState {
   readonly kind: string;
@@ -16,7 +18,7 @@ export interface HealthState {
  * `ready, waiting or failed | conditions as Type=Status:Reason | other status fields | other fields of the object`.
  */
 export function readStates(name: string): readonly HealthState[] {
-  const text = readFileSync(new URL(`../../fixtures/health/${name}.txt`, import.meta.url), "utf8");
+  const text = readFileSync(new URL(`${name}.txt`, FIXTURES), "utf8");
   const states: HealthState[] = [];
   let kinds: readonly string[] = [];
   for (const line of text.split("\n").filter((each) => !/^\s*(#|$)/.test(each))) {
@@ -24,6 +26,12 @@ export function readStates(name: string): readonly HealthState[] {
     else kinds = line.split(" ");
   }
   return states;
+}
+
+export function readStateFolder(folder: string): readonly HealthState[] {
+  return readdirSync(new URL(folder, FIXTURES))
+    .filter((file) => file.endsWith(".txt"))
+    .flatMap((file) => readStates(`${folder}/${file.slice(0, -".txt".length)}`));
 }
 
 export function parseState(kind: string, line: string): HealthState {

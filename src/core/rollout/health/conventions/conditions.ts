@@ -1,18 +1,43 @@
 import { describeCondition } from "../../../expression/description.ts";
 import { isJsonList, type Json, type JsonObject, listAt, textAt } from "../../../object/json.ts";
-import { type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
+import { isTask } from "./kind-roles.ts";
+import { isOnlyAStep, isWork, type Meaning, meaningOf, type Sign, wordsOf } from "./vocabulary.ts";
 
 /** `Ready` may be about the previous spec, so these must be true beside it. */
 const REQUIRED =
   /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
-/** The same for one component. */
-const REQUIRED_PART = /(?:Healthy|Updated|UpToDate)$/;
+/** These must not be false beside it. */
+const REQUIRED_PART =
+  /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
+/** They must be true, but readiness comes later. */
+const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** False for an idle or finished object too. */
-const OPTIONAL = /(?:Active|Enabled|Running)$/;
+const OPTIONAL = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
+/** News of a later release says nothing about this one. */
+const OFFER = /(?:Update|Upgrade|Version)s?Available$/;
+/** The reasons of a feature that was not asked for. */
+const SWITCHED_OFF = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
+/** Operators leave these true as a record of the first start. */
+const FIRST_START = /^(?:Creating|Initializing|(?:Provisioning|Installation)Started)$/;
 const ENDINGS = ["Complete", "Completed", "Succeeded", "Successful"];
 
 /** Most other error reasons also occur while an object waits for another one. */
-const FINAL_REASON = /^Failed$|Invalid|Terminal|Fatal|DeadlineExceeded/;
+const FINAL_REASON = /^Failed$|^Errored$|Invalid|Terminal|Fatal|Permanent|DeadlineExceeded/;
+
+interface Condition {
+  /** Without a prefix such as `example.com/`. */
+  readonly type: string;
+  readonly status: string;
+  readonly reason: string;
+  readonly severity: string;
+}
+
+/** What the other conditions of the list say. */
+interface Context {
+  readonly kind: string;
+  readonly isReady: boolean;
+  readonly hasEnded: boolean;
+}
 
 /** The signs in `status.conditions`. Unless `Ready` sums them up, also those one level down, as in `status.parents[]`. */
 export function readConditions(status: JsonObject, kind: string): readonly Sign[] {
@@ -26,13 +51,19 @@ export function readConditions(status: JsonObject, kind: string): readonly Sign[
 
 /** Whether the condition `Ready` is true. */
 export function isSummedUp(holder: Json): boolean {
-  return textAt(latestConditions(holder).get("Ready"), "status") === "True";
+  return isTrue(latestConditions(holder).get("Ready"));
+}
+
+/** Whether a true condition is about the whole object, as `Available` is and `PodsReady` is not. */
+export function isVouchedFor(status: JsonObject): boolean {
+  const conditions = latestConditions(status);
+  return ["Ready", "Available", "Healthy", "Active"].some((type) => isTrue(conditions.get(type)));
 }
 
 /** Operators built on Ansible write this while their playbook runs, and change the reason when it has succeeded. */
 export function mayBeFirstRun(status: JsonObject): boolean {
   const running = latestConditions(status).get("Running");
-  return textAt(running, "status") === "True" && textAt(running, "reason") === "Running";
+  return isTrue(running) && textAt(running, "reason") === "Running";
 }
 
 /** Some operators append to the list instead of updating it. */
@@ -40,55 +71,82 @@ function latestConditions(holder: Json): ReadonlyMap<string, Json> {
   return new Map(listAt(holder, "conditions").map((each) => [textAt(each, "type") ?? "", each]));
 }
 
+function isTrue(condition: Json | undefined): boolean {
+  return textAt(condition, "status")?.toLowerCase() === "true";
+}
+
 function readList(holder: Json, kind: string): readonly Sign[] {
-  const isReady = isSummedUp(holder);
   const conditions = latestConditions(holder);
-  const hasEnded = ENDINGS.some((type) => textAt(conditions.get(type), "status") === "True");
-  return [...conditions].flatMap(([type, condition]) => {
-    // Some operators leave Running true after the end of a run.
-    if (type === "Running" && hasEnded && textAt(condition, "reason") !== "Running") return [];
-    const meaning =
-      textAt(condition, "status") === "True"
-        ? meaningIfTrue(condition, kind, isReady)
-        : meaningUnlessTrue(condition, kind, isReady);
-    return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, condition) }];
+  const hasEnded = ENDINGS.some((type) => isTrue(conditions.get(type)));
+  const context = { kind, isReady: isSummedUp(holder), hasEnded };
+  return [...conditions].flatMap(([type, written]) => {
+    const condition = {
+      type: type.slice(type.lastIndexOf("/") + 1),
+      status: textAt(written, "status")?.toLowerCase() ?? "",
+      reason: textAt(written, "reason") ?? "",
+      severity: textAt(written, "severity") ?? "",
+    };
+    if (OFFER.test(type)) return [];
+    const meaning = (isTrue(written) ? meaningIfTrue : meaningUnlessTrue)(condition, context);
+    return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, written) }];
   });
 }
 
-function meaningIfTrue(condition: Json, kind: string, isReady: boolean): Meaning {
-  const type = textAt(condition, "type") ?? "";
-  const meaning = meaningOf(type, kind);
-  const reason = meaningOf(textAt(condition, "reason") ?? "", kind);
-  // As on a Deployment, Progressing may stay true after the rollout, with a reason that says so.
-  if (type === "Progressing" && reason === "ready") return "unknown";
-  if (meaning === "unknown" && !isReady && reason === "waiting") return "waiting";
-  const isContradicted =
-    meaning === "failed"
-      ? isReady || reason === "waiting"
-      : meaning === "ready" && reason === "failed";
-  return isContradicted ? "waiting" : meaning;
+function meaningIfTrue(condition: Condition, context: Context): Meaning {
+  if (isHistory(condition, context)) return "unknown";
+  const { kind, isReady } = context;
+  const reason = meaningOf(condition.reason, kind);
+  switch (meaningOf(condition.type, kind)) {
+    case "failed":
+      return isReady || reason === "waiting" ? "waiting" : "failed";
+    case "waiting":
+      return "waiting";
+    case "ready":
+      if (reason === "failed") return "waiting";
+      return isOnlyAStep(condition.type, kind) ? "unknown" : "ready";
+    case "unknown":
+      return !isReady && (reason === "waiting" || reason === "failed") ? "waiting" : "unknown";
+  }
 }
 
-function meaningUnlessTrue(condition: Json, kind: string, isReady: boolean): Meaning {
-  const type = textAt(condition, "type") ?? "";
-  const isFalse = textAt(condition, "status") === "False";
-  const isNeeded =
-    REQUIRED.test(type) ||
-    (isFalse && REQUIRED_PART.test(type)) ||
-    (!isReady && isStepToReady(type, kind));
-  if (!isNeeded && type !== "Progressing") return "unknown";
-  const reason = textAt(condition, "reason") ?? "";
-  if (isFalse && isFinal(type, reason)) return "failed";
-  return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
+/** Some operators leave a condition true after the work that it names. */
+function isHistory({ type, reason }: Condition, { kind, isReady, hasEnded }: Context): boolean {
+  if (type === "Running") return hasEnded && reason !== "Running";
+  if (isReady && FIRST_START.test(type)) return true;
+  if (!isWork(type)) return false;
+  // As with Progressing on a Deployment, the reason may say that the work is done.
+  const isDone =
+    type === "Progressing"
+      ? meaningOf(reason, kind) === "ready"
+      : /(?:Completed?|Finished|Succeeded)$/.test(reason) && meaningOf(reason) === "ready";
+  return isDone || (hasEnded && isTask(kind));
 }
 
-function isStepToReady(type: string, kind: string): boolean {
-  return type === "Initialized" || (!OPTIONAL.test(type) && meaningOf(type, kind) === "ready");
+function meaningUnlessTrue(condition: Condition, { isReady }: Context): Meaning {
+  const { type, status, reason } = condition;
+  const isNeeded = mustBeTrue(condition, isReady);
+  if (isNeeded || type === "Progressing") {
+    if (status === "false" && isFinal(condition)) return "failed";
+    return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
+  }
+  // An error as the reason gives away the polarity of a type that we do not know.
+  return !isReady && !isNegative(type) && meaningOf(reason) === "failed" ? "waiting" : "unknown";
+}
+
+function mustBeTrue({ type, status, reason }: Condition, isReady: boolean): boolean {
+  if (REQUIRED.test(type)) return true;
+  if (isNegative(type) || (SWITCHED_OFF.test(reason) && wordsOf(type).length > 1)) return false;
+  if (status === "false" && REQUIRED_PART.test(type)) return true;
+  if (isReady || OPTIONAL.test(type)) return false;
+  return EARLY_STEP.test(type) || meaningOf(type) === "ready";
+}
+
+function isNegative(type: string): boolean {
+  return ["waiting", "failed"].includes(meaningOf(type));
 }
 
 /** `Succeeded` is the result of a run, which is not tried again. */
-function isFinal(type: string, reason: string): boolean {
-  return (
-    FINAL_REASON.test(reason) || (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason))
-  );
+function isFinal({ type, reason, severity }: Condition): boolean {
+  if (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason)) return true;
+  return FINAL_REASON.test(reason) || (type === "Ready" && severity === "Error");
 }

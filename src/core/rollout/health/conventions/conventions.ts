@@ -6,17 +6,14 @@ import { kindKey } from "../../../object/object-id.ts";
 import type { RolloutReading } from "../../reading.ts";
 import { hasStatus, NO_STATUS } from "../../status.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
+import { readComponentCounts, readComponents } from "./components.ts";
 import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
-import {
-  findStateFields,
-  readActiveFlag,
-  readCounts,
-  readFlags,
-  readGenerations,
-  readNestedCounts,
-  readStates,
-  readUnfinishedComponents,
-} from "./fields.ts";
+import { readCounts } from "./counts.ts";
+import { findStateFields, readErrors, readStates } from "./fields.ts";
+import { readFlags, readPartFlags } from "./flags.ts";
+import { isTask } from "./kind-roles.ts";
+import { isReceipt } from "./receipts.ts";
+import { readStaleness } from "./staleness.ts";
 import type { Sign } from "./vocabulary.ts";
 
 const QUOTED_FIELDS_MAX = 6;
@@ -37,25 +34,30 @@ export function assessByConventions(reading: RolloutReading): Verdict {
       object,
     );
   }
-  if (signs.length > 0 || !expectsStatus(reading) || reportsVersion(object)) return OK;
+  if (signs.length > 0 || !expectsStatus(reading) || isReceipt(reading)) return OK;
   return hasStatus(object) ? inDoubt(outline(object), object) : NO_STATUS;
 }
 
 export function readSigns(reading: RolloutReading): readonly Sign[] {
-  const { kind } = idOf(reading.object);
-  const status = objectAt(reading.object, "status") ?? {};
-  return [
+  const { object } = reading;
+  const { kind } = idOf(object);
+  const status = objectAt(object, "status") ?? {};
+  const counts = [...readCounts(reading), ...readComponentCounts(object)];
+  const components = isSummedUp(status) ? [] : readComponents(object);
+  const signs = [
     ...readConditions(status, kind),
-    ...readStates(status, kind).filter(
-      ({ meaning }) => meaning !== "unknown" || !isSummedUp(status),
-    ),
-    ...readFlags(status),
-    ...readActiveFlag(status, kind),
-    ...readCounts(reading),
-    ...readNestedCounts(status),
-    ...(isSummedUp(status) ? [] : readUnfinishedComponents(status)),
-    ...readGenerations(reading),
+    ...readStates(status, kind),
+    ...readFlags(status, kind),
+    ...readErrors(status),
+    // The pods of a task are ready long before it ends.
+    ...counts.filter(({ meaning }) => meaning !== "ready" || !isTask(kind)),
+    ...components.filter(({ meaning }) => meaning === "waiting"),
+    ...readStaleness(reading),
   ];
+  if (signs.length > 0 || isTask(kind)) return signs;
+  // Where the object says nothing about itself, its parts speak for it if they all agree.
+  const parts = [...components, ...readPartFlags(status, kind)];
+  return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
 }
 
 /** Generated CRDs often have a status subresource with no fields, and older ones a phase without the subresource. */
@@ -65,12 +67,6 @@ function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: Rollou
   return hasStatusSubresource
     ? isOpen || fields.length > 0
     : fields.includes("phase") || fields.includes("state");
-}
-
-/** For a status that says nothing else, a running version is the positive sign. Version gates compare it. */
-function reportsVersion(object: JsonObject): boolean {
-  const { version, observedGeneration: _, ...rest } = objectAt(object, "status") ?? {};
-  return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
 }
 
 /** Names fields without their values, since some operators keep credentials in the status. */

@@ -1,3 +1,5 @@
+import { isRecord, isTask } from "./kind-roles.ts";
+
 /** What one part of a status says. */
 export interface Sign {
   readonly meaning: Meaning;
@@ -8,75 +10,152 @@ export interface Sign {
 export type Meaning = "ready" | "waiting" | "failed" | "unknown";
 
 const FAILED = wordSet(`
-  aborted broken crashed denied error errored errors failed failure fatal faulted invalid irrecoverable rejected
-  stalled terminal unrecoverable`);
+  aborted broken crashed denied error errored errors failed failure fatal faulted invalid irrecoverable misconfigured
+  rejected stalled terminal unrecoverable`);
 
+/** Bad news wherever it stands. */
+const IMPAIRED = wordSet(`
+  backoff crashloopbackoff degraded failing inprogress notready pending unavailable unhealthy unreachable unready`);
+
+/** Bad news about the object, but possibly normal for one of its parts. */
 const WAITING = wordSet(`
-  blocked canceled cancelled conflict conflicted degraded disconnected down expired failing inactive incomplete
-  inprogress missing not notready offline out outdated partial partially paused pending progress queued red rollback
-  stopped suspended unavailable unhealthy unknown unreachable unready waiting`);
+  awaiting blocked canceled cancelled conflict conflicted critical deleted disconnected down drifted err evicted exceeded
+  exhausted expired fail forbidden halted hibernated inactive incomplete insufficient lost mismatch missing needs
+  non not offline orphaned out outdated partial partially paused progress queued red revoked rollback shutdown
+  stale stopped stuck suspended terminated timeout unable unauthorized unknown unschedulable unsupported wait waiting
+  yellow`);
 
 /** Any other leading word in -ing, such as `Upgrading` or `ReplacingNodes`, is work in progress. */
-const STEADY = wordSet("listening monitoring running serving warning watching");
+const STEADY = wordSet(`
+  accepting alerting binding listening logging monitoring networking routing running serving tracing warning watching`);
 
-const BUSY = wordSet(
-  "creating initializing progressing reconciling restarting scaling updating upgrading",
-);
+const BUSY = wordSet(`
+  bootstrapping configuring creating deleting deploying initializing installing migrating processing progressing
+  provisioning rebalancing reconciling recovering resizing restarting restoring scaling starting stopping terminating
+  updating upgrading`);
 
-const READY = wordSet(`
-  accepted accomplished active admitted applied attached available bound complete completed connected deployed done enabled
-  established finished green healthy installed ok online operational programmed provisioned ready reconciled resolved running
-  stable succeeded success successful synced synchronized uptodate valid`);
+/** Work in progress if it stands alone or has `Started` behind it. */
+const OPERATIONS = wordSet("maintenance migration restart restore scale update upgrade");
 
-/** Kinds that run to completion, for which `Running` or `Accepted` means unfinished. */
-const TASK_KIND =
-  /(?<!Cron|Scheduled)(?:Backup|Build|Experiment|Job|Migration|Restore|Run|Snapshot|Task|Test|Workflow)$/;
-const UNFINISHED = wordSet("accepted active admitted running");
+/** Good for every kind. */
+const FINISHED = wordSet(`
+  accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
+  succeed succeeded success successful`);
 
-/** Kinds that stand for a record in another system. They have nothing to start, so `Created` is their final state. */
-const RECORD_KIND = /(?:Binding|Bucket|Grant|Policy|Role|Rule|Template|Topic|User)$/;
+/** Good for a server, and unfinished for a task. */
+const UNDER_WAY = wordSet("accepted active admitted running");
+
+/** Good, but not the end of a task. */
+const SETTLED = wordSet(`
+  alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
+  healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
+  provided provisioned published reachable reconciled registered resolved satisfied serving stable synced synchronized
+  updated upgraded uptodate valid verified`);
+
+/** Good only when they stand alone: not in `ScaledUp` or `CircuitOpen`. */
+const SETTLED_ALONE = wordSet("exists idle inuse open present up");
+
+/** Steps on the way for most kinds, and the end for a record. */
+const RECORDED = wordSet("added allocated approved assigned created generated granted validated");
+
+/** They say nothing at the end of `Cluster in healthy state`. */
+const FILLERS = wordSet("normally state status");
+
+/** As in `NotDegraded` and `CompletedWithoutErrors`. */
+const DENIED_TROUBLE =
+  /(?:not?|without)[ _-]?(?:degraded|errors?|failed|failures?|paused|stalled)/gi;
+
+/** What an operator sees to before it starts anything. */
+const PREREQUISITES = wordSet(`
+  certificate certificates credentials dependencies finalizer license pre preflight preliminary prerequisites rbac
+  references refs requirements secret secrets spec validation`);
 
 /** Reads a phase or a condition type by its words. The worst one decides: `NotReady`, `ReconcileFailed`. */
-export function meaningOf(text: string, kind: string): Meaning {
-  const words = wordsOf(text);
+export function meaningOf(text: string, kind = ""): Meaning {
+  const words = wordsOf(text.slice(0, TEXT_MAX).replace(DENIED_TROUBLE, "")).filter(
+    (word) => !FILLERS.has(word),
+  );
   if (words[0] === "no") return "unknown";
   if (words.some((word) => FAILED.has(word))) return "failed";
-  if (words.some((word) => WAITING.has(word))) return "waiting";
-  if (TASK_KIND.test(kind) && words.some((word) => UNFINISHED.has(word))) return "waiting";
-  if (RECORD_KIND.test(kind) && words.join("") === "created") return "ready";
-  // In `ReadyToStart` and `RunningHooks` the good word is not the subject.
-  if (READY.has(words.at(-1) ?? "") || READY.has(words.join(""))) return "ready";
+  if (words.some(isWaitingWord)) return "waiting";
+  if (isTask(kind) && words.some((word) => UNDER_WAY.has(word))) return "waiting";
+  if (isGood(words, kind)) return "ready";
   return isBusy(words) ? "waiting" : "unknown";
+}
+
+function isWaitingWord(word: string): boolean {
+  const isNegated = word.startsWith("un") && isGood([word.slice(2)], "");
+  return isNegated || WAITING.has(word) || IMPAIRED.has(word);
+}
+
+function isGood(words: readonly string[], kind: string): boolean {
+  if (endsIn(words, FINISHED)) return true;
+  if (words.at(-1) === "successfully") return isGood(words.slice(0, -1), kind);
+  if (isTask(kind)) return false;
+  if (isRecord(kind) && endsIn(words, RECORDED)) return true;
+  const isAble = words[0] === "able";
+  return (
+    endsIn(words, UNDER_WAY) ||
+    endsIn(words, SETTLED) ||
+    SETTLED_ALONE.has(words.join("")) ||
+    isAble
+  );
+}
+
+/** In `ReadyToStart` and `RunningHooks` the good word is not the subject. `UpToDate` is one word in three parts. */
+function endsIn(words: readonly string[], set: ReadonlySet<string>): boolean {
+  return [1, 2, 3].some((length) => set.has(words.slice(-length).join("")));
 }
 
 function isBusy(words: readonly string[]): boolean {
   const [first = ""] = words;
-  return (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(words.at(-1) ?? "");
+  const last = words.at(-1) ?? "";
+  if (OPERATIONS.has(first) && (words.length === 1 || last === "started")) return true;
+  if (last === "needed" || last === "required") return true;
+  return (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(last);
+}
+
+/** Whether good news is only about a prerequisite, or a part of a task. `SecretSynced` is the whole of a kind named after Secrets. */
+export function isOnlyAStep(text: string, kind: string): boolean {
+  const name = kind.toLowerCase();
+  const others = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
+  if (isTask(kind)) return others.filter((word) => !TASK_WORDS.has(word)).length > 1;
+  return !isRecord(kind) && others.some((word) => PREREQUISITES.has(word));
+}
+
+const TASK_WORDS = wordSet("all is job jobs successfully to use");
+
+/** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
+export function isWork(text: string): boolean {
+  return meaningOf(text) === "waiting" && isBusy(wordsOf(text));
 }
 
 /** Whether the text is one word that is bad news in whichever field it stands. */
 export function isBadWord(text: string): boolean {
-  const word = text.toLowerCase();
-  return FAILED.has(word) || BUSY.has(word) || ["degraded", "unhealthy"].includes(word);
+  const word = text.length > TEXT_MAX ? "" : text.toLowerCase().replaceAll(/[ _-]/g, "");
+  return FAILED.has(word) || BUSY.has(word) || IMPAIRED.has(word);
 }
+
+const UNSETTLED = wordSet("degraded failed paused pending progress stalled suspended");
 
 /** Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work. */
 export function isBusyFlag(name: string): boolean {
-  const words = wordsOf(name).filter((word) => word !== "is");
-  const last = words.at(-1) ?? "";
-  if (READY.has(last)) return false;
-  return BUSY.has(words[0] ?? "") || words[0] === "rolling" || UNSETTLED.has(last);
+  const words = wordsOf(name).filter((word) => word !== "is" && word !== "has");
+  const [first = ""] = words;
+  if (isGood(words, "")) return false;
+  if (words.length === 1 && isBadWord(first)) return true;
+  const isDue = /^needs|(?:Needed|Required)$/.test(name) && words.some((w) => OPERATIONS.has(w));
+  return isDue || BUSY.has(first) || first === "rolling" || UNSETTLED.has(words.at(-1) ?? "");
 }
-
-const UNSETTLED = wordSet("degraded failed paused pending progress suspended");
 
 const TEXT_MAX = 200;
 
-function wordsOf(text: string): readonly string[] {
+/** The words of `NotReady`, `not-ready` or `NOT_READY`, in lower case. */
+export function wordsOf(text: string): readonly string[] {
   const words = text.slice(0, TEXT_MAX).match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
   return words.map((word) => word.toLowerCase());
 }
 
-function wordSet(text: string): ReadonlySet<string> {
+export function wordSet(text: string): ReadonlySet<string> {
   return new Set(text.trim().split(/\s+/));
 }

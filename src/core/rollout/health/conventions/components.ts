@@ -1,0 +1,99 @@
+import { quoted } from "../../../base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  type Step,
+} from "../../../object/json.ts";
+import { readPartCounts } from "./counts.ts";
+import { currentKeys, MAIN_KEYS, statusPath } from "./fields.ts";
+import { flagOf } from "./flags.ts";
+import { isBadWord, type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
+
+/** Fields about past or side work, which may have failed without harm to the object. */
+const HISTORY =
+  /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
+const FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
+const NOTHING: ReadonlySet<Json> = new Set([null, false, 0, ""]);
+
+/** A value such as `status.agent`, or an item of a list or map such as `status.nodes`. */
+interface Component {
+  readonly body: Json;
+  readonly steps: readonly Step[];
+}
+
+export function readComponentCounts(object: JsonObject): readonly Sign[] {
+  return findGroups(object)
+    .flat()
+    .flatMap(({ body, steps }) => (isJsonObject(body) ? readPartCounts(body, steps, object) : []));
+}
+
+/** `waiting` is clearly bad news. `unknown` is anything else that keeps the components from vouching for the object. */
+export function readComponents(object: JsonObject): readonly Sign[] {
+  const generation = numberAt(object, "metadata", "generation") ?? 0;
+  return findGroups(object).flatMap((group) => {
+    const signs = group.map((component) => readComponent(component, generation));
+    // Go leaves out `ready: false`, so a silent item beside a ready one is in doubt.
+    const isUneven = signs.some((own) => own.length > 0) && signs.some((own) => own.length === 0);
+    const doubt: Sign = { meaning: "unknown", message: "a component reports no state" };
+    return isUneven ? [...signs.flat(), doubt] : signs.flat();
+  });
+}
+
+/** The components under each field of the status. */
+function findGroups(object: JsonObject): readonly (readonly Component[])[] {
+  const status = objectAt(object, "status") ?? {};
+  return currentKeys(status)
+    .filter((key) => !HISTORY.test(key))
+    .map((key) => {
+      const value = status[key] ?? null;
+      if (isJsonList(value)) return value.map((body, index) => ({ body, steps: [key, index] }));
+      if (!isJsonObject(value)) return [];
+      return isMapOfComponents(value)
+        ? Object.entries(value).map(([name, body]) => ({ body, steps: [key, name] }))
+        : [{ body: value, steps: [key] }];
+    });
+}
+
+function isMapOfComponents(value: JsonObject): boolean {
+  return Object.entries(value).every(
+    ([key, member]) => isJsonObject(member) && !MAIN_KEYS.includes(key) && !FLAGS.includes(key),
+  );
+}
+
+function readComponent({ body, steps }: Component, generation: number): readonly Sign[] {
+  if (!isJsonObject(body) || body["enabled"] === false) return [];
+  return Object.entries(body).flatMap(([key, value]) => {
+    const meaning = meaningOfField(key, value, generation);
+    if (meaning === undefined) return [];
+    // Other values are left out, since some operators keep credentials in the status.
+    const isState = MAIN_KEYS.includes(key) && typeof value === "string";
+    const text = isState ? quoted(value) : (flagOf(value) ?? "set");
+    return [{ meaning, message: `${statusPath(...steps, key)} is ${text}` }];
+  });
+}
+
+/** `undefined` if the field is not about health. */
+function meaningOfField(key: string, value: Json, generation: number): Meaning | undefined {
+  if (MAIN_KEYS.includes(key)) return meaningOfState(typeof value === "string" ? value : "");
+  if (FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));
+  // The generation may be that of another object, so it cannot hold the gate by itself.
+  if (key === "observedGeneration") return value === generation ? undefined : "unknown";
+  if (!isBadWord(key)) return undefined;
+  // Errors, or names sorted by state as in `members: {ready: [a], unready: [b]}`.
+  if (isJsonList(value)) return value.length > 0 ? "waiting" : undefined;
+  return NOTHING.has(value) ? undefined : "unknown";
+}
+
+function meaningOfFlag(key: string, flag: boolean | undefined): Meaning {
+  if (flag === true) return "ready";
+  return flag === false && key === "ready" ? "waiting" : "unknown";
+}
+
+function meaningOfState(text: string): Meaning {
+  if (isBadWord(text)) return "waiting";
+  return meaningOf(text) === "ready" ? "ready" : "unknown";
+}

@@ -1,0 +1,151 @@
+import {
+  isJsonList,
+  type Json,
+  type JsonObject,
+  numberAt,
+  objectAt,
+  type Step,
+} from "../../../object/json.ts";
+import type { RolloutReading } from "../../reading.ts";
+import { isSummedUp } from "./conditions.ts";
+import { statusPath, unreadable } from "./fields.ts";
+import { type Sign, wordSet, wordsOf } from "./vocabulary.ts";
+
+type Role = "bad" | "updated" | "ready" | "total";
+
+/** The first role that has a word of the name decides: `updatedReadyReplicas` counts updated ones. */
+const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
+  ["bad", wordSet("degraded failed not offline unavailable unhealthy unready")],
+  ["total", wordSet("desired expected matched total")],
+  ["updated", wordSet("applied synced updated uptodate")],
+  ["ready", wordSet("available healthy online ready")],
+];
+const FILLERS = wordSet("count num number of scheduled");
+
+/** Other words for a replica. A count of anything else, such as available addresses, may be spare capacity. */
+const REPLICAS = wordSet("instance member node pod replica");
+const WORKERS = wordSet("agent broker component machine runner server shard worker");
+
+/** A field such as `readyMachineCount`, whose role is `ready` and whose unit is `machine`. */
+interface Count {
+  readonly key: string;
+  readonly role: Role;
+  readonly unit: string;
+  readonly value: Json;
+}
+
+export function readCounts({ object, facts }: RolloutReading): readonly Sign[] {
+  const status = objectAt(object, "status") ?? {};
+  // Go leaves out a count of zero.
+  const isNoneReady =
+    numberAt(status, "replicas") !== undefined &&
+    facts.statusSchema?.fields.includes("readyReplicas") === true &&
+    !countsIn(status).some(({ role, unit }) => role === "ready" && unit === "replica");
+  const counts = isNoneReady ? { ...status, readyReplicas: 0 } : status;
+  const losses = isSummedUp(status) ? [] : readLosses(status);
+  return [...compareCounts(counts, [], declaredCount(object)), ...losses];
+}
+
+/** The counts of a component, as in `status.instances[]`. One named `cluster` is the object itself. */
+export function readPartCounts(
+  part: JsonObject,
+  steps: readonly Step[],
+  object: JsonObject,
+): readonly Sign[] {
+  const isNoneReady =
+    part["updatedReplicas"] !== undefined && !countsIn(part).some(({ role }) => role === "ready");
+  const declared = steps.at(-1) === "cluster" ? declaredCount(object) : undefined;
+  return compareCounts(isNoneReady ? { readyReplicas: 0, ...part } : part, steps, declared);
+}
+
+function declaredCount(object: JsonObject): number | undefined {
+  return ["replicas", "instances", "replicaCount"]
+    .map((key) => numberAt(object, "spec", key))
+    .find((count) => count !== undefined);
+}
+
+function compareCounts(
+  holder: JsonObject,
+  steps: readonly Step[],
+  declared: number | undefined,
+): readonly Sign[] {
+  const counts = countsIn(holder);
+  return counts.flatMap((count): Sign[] => {
+    const { key, role, unit, value } = count;
+    if (role !== "ready" && role !== "updated") return [];
+    const path = statusPath(...steps, key);
+    if (typeof value === "string" && /^\d+\/\d+$/.test(value)) {
+      const meaning = /^([1-9]\d*)\/\1$/.test(value) ? "ready" : "waiting";
+      return [{ meaning, message: `${path} is ${value}` }];
+    }
+    const actual = amountOf(count);
+    if (actual === undefined) return [];
+    if (unit === "replica" && typeof (holder["replicas"] ?? 0) !== "number") {
+      return [unreadable(...steps, "replicas")];
+    }
+    const wanted = wantedCount(unit, counts, declared);
+    if (wanted === undefined) return [];
+    const message = `${path} is ${actual} of ${wanted}`;
+    if (actual < wanted) return [{ meaning: "waiting", message }];
+    return role === "ready" ? [{ meaning: "ready", message }] : [];
+  });
+}
+
+/** Counts such as `unavailableReplicas`. A bare `failed` counts past attempts. */
+function readLosses(status: JsonObject): readonly Sign[] {
+  return countsIn(status).flatMap(({ key, role, unit, value }): Sign[] =>
+    role === "bad" && isWorker(unit) && typeof value === "number" && value > 0
+      ? [{ meaning: "waiting", message: `${statusPath(key)} is ${value}` }]
+      : [],
+  );
+}
+
+function countsIn(holder: JsonObject): readonly Count[] {
+  return Object.entries(holder).flatMap(([key, value]) => {
+    const words = wordsOf(key.replace(/upToDate/i, "Uptodate"));
+    if (words.some((word) => /^(?:last|max|min|prev|previous)$/.test(word))) return [];
+    const role = ROLES.find(([, set]) => words.some((word) => set.has(word)))?.[0] ?? "total";
+    // A total such as `expectedUpdatedReplicas` is not the total of all replicas.
+    const ownRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
+    const unit = words
+      .filter((word) => !FILLERS.has(word) && !ownRoles.some(([, set]) => set.has(word)))
+      .join(" ")
+      .replace(/s$/, "");
+    return [{ key, role, unit, value }];
+  });
+}
+
+function isWorker(unit: string): boolean {
+  const last = unit.slice(unit.lastIndexOf(" ") + 1);
+  return REPLICAS.has(last) || WORKERS.has(last);
+}
+
+/** `undefined` if the field is no count of workers. A count that cannot be read is zero. */
+function amountOf({ key, unit, value }: Count): number | undefined {
+  if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
+  if (typeof value === "number") return value;
+  // `ready` and `podsReady` may be flags.
+  if (!/^number|s$/.test(key)) return undefined;
+  return isJsonList(value) && unit !== "replica" && unit !== "" ? value.length : 0;
+}
+
+/** Surplus pods count too, since they are those of the previous revision. Zero counts only if the spec asks for it. */
+function wantedCount(
+  unit: string,
+  counts: readonly Count[],
+  declared: number | undefined,
+): number | undefined {
+  const totals = counts.filter(({ role, value }) => role === "total" && typeof value === "number");
+  const own = totals.filter((each) => each.unit === unit);
+  const alike = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
+  const asked = isReplica(unit) ? declared : undefined;
+  const wanted = (own.length > 0 ? own : alike).reduce(
+    (most, { value }) => Math.max(most, Number(value)),
+    asked ?? 0,
+  );
+  return wanted > 0 ? wanted : asked;
+}
+
+function isReplica(unit: string): boolean {
+  return unit === "" || REPLICAS.has(unit);
+}
