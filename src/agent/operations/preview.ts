@@ -3,6 +3,7 @@ import type { StackDifferences } from "../../core/documents/difference.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
+import { indexOfKey } from "../../core/manifest/parsing/reassembly.ts";
 import { describeDifferences } from "../../core/messages/differences.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import { addDiffs } from "../planning/diffs.ts";
@@ -24,20 +25,36 @@ export async function previewStack(
   const { status, planned } = await stack.pass({ isPreview: true });
   const isKnown = !isOfRef || !stack.errors.has("source");
   const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isKnown;
-  if (isPlan && hasDiffs && planned !== undefined) return addDiffs(status, planned, stack.setup);
+  if (isPlan && hasDiffs && planned !== undefined) {
+    return addDiffs(status, planned, stack.setup, stack.source.inputs.secrets);
+  }
   return isPlan
     ? status
     : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
 }
 
 /**
- * How the cluster differs from Git now, and what an agent took back before. Writes nothing.
+ * How the cluster differs from Git now, and what an agent took back before and Git has not adopted. Writes nothing.
  *
  * @throws {ClusterError} when the parent cannot be read.
  */
 export async function findDifferences(stack: Reconciler): Promise<StackDifferences> {
   const earlier = await stack.state.readStatus();
-  return describeDifferences(await previewStack(stack), earlier);
+  const preview = await previewStack(stack);
+  const drift = (earlier?.drift ?? []).filter(
+    ({ id, path, live }) => !isAdopted(stack, id, { path, live: live ?? undefined }),
+  );
+  return describeDifferences(preview, earlier && { ...earlier, drift });
+}
+
+function isAdopted(
+  { source }: Reconciler,
+  id: string,
+  drift: Pick<Drift, "path" | "live">,
+): boolean {
+  const manifests = source.desired?.manifests ?? [];
+  const manifest = manifests[indexOfKey(manifests, id)];
+  return manifest !== undefined && isSaidByGit(drift, manifest);
 }
 
 /** What an adopt edit of a stack may be made of. Values of the drifts are the real ones: not to be shown. */
@@ -57,13 +74,11 @@ export async function findAdoptable(stack: Reconciler): Promise<Adoptable> {
   await stack.source.fetch();
   const { status, drifts } = await stack.pass({ isPreview: true });
   const manifests = stack.source.desired?.manifests ?? [];
-  const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
-  function isSaid(drift: Drift): boolean {
-    const manifest = byKey.get(objectKey(drift.id));
-    return manifest !== undefined && isSaidByGit(drift, manifest);
-  }
   const open = drifts.filter(
-    ({ drift, action }) => action !== "ignored" && !EQUAL.has(drift.class) && !isSaid(drift),
+    ({ drift, action }) =>
+      action !== "ignored" &&
+      !EQUAL.has(drift.class) &&
+      !isAdopted(stack, objectKey(drift.id), drift),
   );
   const isKnown = !stack.errors.has("cluster");
   return { status, manifests, drifts: isKnown ? open.map(({ drift }) => drift) : [] };

@@ -1,6 +1,8 @@
 import pLimit from "p-limit";
 import { diffChange } from "../../core/diff/change.ts";
+import { redactAgain } from "../../core/documents/redaction.ts";
 import { type ObjectStatus, type StackStatus } from "../../core/documents/status-document.ts";
+import type { SecretValues } from "../../core/inputs/secret-values.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import { preflightKey } from "../../core/plan/model/look.ts";
 import { type ObjectPlan } from "../../core/plan/model/plan.ts";
@@ -13,6 +15,7 @@ export async function addDiffs(
   status: StackStatus,
   { plan, look }: PlannedPass,
   { ports, rules, concurrency }: StackSetup,
+  secrets: SecretValues,
 ): Promise<StackStatus> {
   async function describe({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
     if (pending?.step === undefined) return {};
@@ -24,7 +27,7 @@ export async function addDiffs(
     return diffChange(
       { ...pending, step },
       answer?.kind === "accepted" ? answer.object : undefined,
-      rules.manager,
+      { manager: rules.manager, secrets },
     );
   }
   const details = new Map<string, Partial<ObjectStatus>>(
@@ -35,6 +38,11 @@ export async function addDiffs(
   );
   return {
     ...status,
+    drift: status.drift.map((each) => {
+      const text = JSON.stringify(each.live);
+      const isPasted = each.live !== null && secrets.mask(text) !== text;
+      return isPasted ? { ...each, live: redactAgain("(secret)") } : each;
+    }),
     objects: status.objects.map((each) => ({
       ...each,
       ...details.get(each.id),

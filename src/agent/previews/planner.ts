@@ -200,7 +200,7 @@ export class PreviewPlanner {
         ...found,
         current,
         look: planned.look,
-        planned: await addDiffs(status, planned, shadow.setup),
+        planned: await addDiffs(status, planned, shadow.setup, this.#stack.source.inputs.secrets),
       });
       const isTransient =
         outage !== undefined ||

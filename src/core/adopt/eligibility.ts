@@ -138,7 +138,10 @@ const BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
 ]);
 
 /** Whether a manifest says the live value of a drift by now: somebody adopted it, and the cluster was not written since. */
-export function isSaidByGit({ path, live }: AdoptableDrift, { body }: Manifest): boolean {
+export function isSaidByGit(
+  { path, live }: Pick<AdoptableDrift, "path" | "live">,
+  { body }: Manifest,
+): boolean {
   const steps = parsePath(path);
   if (steps === undefined || steps.length === 0) return false;
   const { left, value } = followPath(body, steps);

@@ -23,11 +23,12 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
  * What a change does to an object.
  *
  * @param tried The result of the dry run, unless the server rejected it.
+ * @param stack `secrets` are those that people may have pasted into the live object.
  */
 export function diffChange(
   change: PendingChange & { readonly step: WriteStep },
   tried: JsonObject | undefined,
-  manager: string,
+  { manager, secrets }: { readonly manager: string; readonly secrets: SecretValues },
 ): Pick<ObjectStatus, "diff" | "restartsPods"> {
   const { live, step } = change;
   const { id } = step.ref;
@@ -48,8 +49,13 @@ export function diffChange(
   }
   const after = afterTransfer(tried, step, manager);
   const replaces = replacesPods(id, { live: after, intent: undefined, takenBack: [] });
+  // New values are not compared with secrets, or an author could test guesses. Nor is what Git shows anyway.
+  const inGit = JSON.stringify(change.applied ?? null);
+  function maskOld(text: string): string {
+    return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.mask(text);
+  }
   return {
-    diff: { source: "server", fields: diffFields(live, after, options) },
+    diff: { source: "server", fields: diffFields(live, after, { ...options, maskOld }) },
     ...(replaces === undefined
       ? {}
       : { restartsPods: replaces && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)) }),

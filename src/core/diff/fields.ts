@@ -2,7 +2,14 @@ import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { maskCredentials } from "../base/masking.ts";
 import { showPath } from "../documents/redaction.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
-import { isJsonList, isJsonObject, type Json, type JsonObject, objectAt } from "../object/json.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from "../object/json.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
 import { pointerSegments } from "../object/pointer.ts";
 import { diffJson } from "../ownership/fields/diff.ts";
@@ -33,6 +40,8 @@ export interface DiffOptions {
   readonly isSensitive: boolean;
   /** Hides known secrets in a text. */
   readonly mask?: (text: string) => string;
+  /** The same, for old values only. */
+  readonly maskOld?: (text: string) => string;
 }
 
 /** The fields in which two versions of an object differ, with secrets masked. A new object has no `before`. */
@@ -45,7 +54,14 @@ export function diffFields(
     each === undefined ? [] : readManagerEntries(each).entries,
   );
   const shape = shapeOf(entries.map(({ fields }) => fields));
-  return diffJson(contentOf(before ?? {}), contentOf(after), shape).map((difference) => {
+  const differences =
+    before === undefined
+      ? diffJson({ metadata: {} }, contentOf(after), shape).filter(
+          (each) => !isJsonEqual(each.after, {}),
+        )
+      : diffJson(contentOf(before), contentOf(after), shape);
+  return differences.map((difference) => {
+    const old = difference.before && mapTexts(difference.before, options.maskOld ?? String);
     const path = formatPath(difference.path);
     // An item of a list is named by one of its values. Container names show in every pod anyway.
     const shown = options.isSensitive
@@ -53,9 +69,7 @@ export function diffFields(
       : path;
     return {
       path: showPath(options.mask?.(shown) ?? shown),
-      ...(difference.before === undefined
-        ? {}
-        : { before: masked(difference.before, path, options) }),
+      ...(old === undefined ? {} : { before: masked(old, path, options) }),
       ...(difference.after === undefined ? {} : { after: masked(difference.after, path, options) }),
     };
   });

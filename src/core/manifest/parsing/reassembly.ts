@@ -1,5 +1,5 @@
 import { isJsonEqual } from "../../object/json.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { objectKey } from "../../object/object-id.ts";
 import type { Manifest, WrittenManifest } from "../manifest.ts";
 import {
   type AssembledManifests,
@@ -77,7 +77,7 @@ function reuseManifest(old: Manifest | undefined, next: Manifest): Manifest {
 }
 
 /** A binary search in manifests that are sorted by key; -1 if there is none. */
-export function indexOfKey(manifests: readonly Manifest[], key: ObjectKey): number {
+export function indexOfKey(manifests: readonly Manifest[], key: string): number {
   let [low, high] = [0, manifests.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);

@@ -1,16 +1,18 @@
 import { expect, onTestFinished, test } from "vitest";
 import { plainRenderer } from "../../../../src/adapters/render/plain/renderer.ts";
 import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placeholders.ts";
+import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
 import { ForgeError } from "../../../../src/core/base/errors.ts";
 import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const FILES = { "a.yaml": configMapText("a", "old") };
 
-async function open() {
-  const fake = openFakeStack();
+async function open(stack: Parameters<typeof openFakeStack>[0] = {}) {
+  const fake = openFakeStack(stack);
   onTestFinished(async () => fake.stack.close());
   setLeader(fake.stack, true);
   async function sync(files: Record<string, string>): Promise<string> {
@@ -134,6 +136,28 @@ test("an encrypted value appears as a mask", async () => {
   shop.propose({ "a.yaml": `${configMapText("a", value)}sops:\n  mac: ${value}\n` });
   await shop.publish();
   expect(shop.comments.get(1)).toContain("data.x:\n-   old\n+   (secret)\n");
+});
+
+test("a secret that was pasted into a live object appears in no preview and no plan", async () => {
+  const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
+  const plain = { bytes: Buffer.from(configMapText("b", "hidden")), secrets: ["hidden", "word"] };
+  const shop = await open({ renderers: [plainRenderer({ sops: { decrypt: async () => plain } })] });
+  const { cluster, source, stack } = shop.fake;
+  const files = {
+    "a.yaml": configMapText("a", "word in Git"),
+    "b.yaml": `${configMapText("b", value)}sops:\n  mac: ${value}\n`,
+  };
+  const base = await shop.sync(files);
+  shop.forge.previews.findMergeBase = async () => base;
+  const live = cluster.objects.get("ConfigMap/shop/a");
+  cluster.put(editObject(live, "kubectl-edit", { data: { y: "is hidden" } }));
+  const changed = { ...files, "a.yaml": configMapText("a", "new") };
+  shop.propose(changed);
+  await shop.publish();
+  // To mask a value that Git shows would tell that it is also a secret.
+  expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
+  source.commit(changed);
+  expect(JSON.stringify(await previewStack(stack, { hasDiffs: true }))).not.toContain("hidden");
 });
 
 test("a held object has its pending diff in the status, but not in the state ConfigMap", async () => {

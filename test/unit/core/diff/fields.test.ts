@@ -24,6 +24,12 @@ test("a change of type is visible", () => {
   expect(linesOf({ spec: { a: 1 } }, { spec: { a: "1" } })).toBe('  spec.a:\n-   1\n+   "1"');
 });
 
+test("the labels of a new object are one block", () => {
+  expect(linesOf(undefined, { metadata: { name: "a", labels: { a: "b", c: "d" } } })).toBe(
+    "  metadata.labels:\n+   a: b\n+   c: d",
+  );
+});
+
 test("a Secret shows its keys, but neither data nor annotations", () => {
   const secret = {
     metadata: { annotations: { copy: "hidden" } },
@@ -31,7 +37,7 @@ test("a Secret shows its keys, but neither data nor annotations", () => {
     type: "Opaque",
   };
   expect(linesOf(undefined, secret, { id: { ...ID, kind: "Secret" } })).toBe(
-    "  metadata.annotations.copy:\n+   (secret)\n  stringData:\n+   a: (secret)\n  type:\n+   Opaque",
+    "  metadata.annotations:\n+   (secret)\n  stringData:\n+   a: (secret)\n  type:\n+   Opaque",
   );
 });
 
