@@ -1,5 +1,6 @@
 import { AgentError } from "../../core/base/errors.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
+import { isOff } from "../../core/documents/status-predicates.ts";
 import { rolloutOf } from "../../core/stacks/rollout.ts";
 import { readStoredStatus } from "../order/other-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -49,7 +50,7 @@ export async function waitForCommit(
         );
       }
       const hasCommit = containing.get(status.revision) === true;
-      const isRolledOut = hasCommit && rolloutOf(status) === "complete";
+      const isRolledOut = hasCommit && rolloutOf(status) === "complete" && !isOff(status);
       onProgress({ status, hasCommit, isRolledOut });
       if (isRolledOut) return;
     } catch (error) {

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
-import { shortCommit } from "../../core/base/text.ts";
+import { countText, shortCommit } from "../../core/base/text.ts";
+import { isOff } from "../../core/documents/status-predicates.ts";
 import { haveSameCommits } from "../../core/stacks/related.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { Command } from "../arguments/command.ts";
@@ -66,7 +67,12 @@ export async function waitForStacks(
 
 function describeResult({ status, hasCommit, isRolledOut }: WaitProgress): string {
   const revision = shortCommit(status.revision);
-  if (isRolledOut) return `is rolled out (active revision ${revision})`;
+  if (isRolledOut) {
+    const skipped = status.objects.filter(({ phase }) => phase === "Skipped").length;
+    const except = skipped === 0 ? "" : `, except for ${countText(skipped, "skipped object")}`;
+    return `is rolled out (active revision ${revision})${except}`;
+  }
+  if (isOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit) return "did not finish rolling out in time";
   if (status.watch === undefined) {
     return "is not known to be rolled out: the cluster did not answer in time";

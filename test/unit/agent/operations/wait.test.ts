@@ -5,8 +5,8 @@ import { ClusterError } from "../../../../src/core/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
-async function openSynced() {
-  const fake = openFakeStack();
+async function openSynced(...config: string[]) {
+  const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   runFakeStack(fake);
   await fake.clock.pass(5_000);
@@ -38,6 +38,17 @@ test.each([
     expect(seen.at(-1)).toBe(isRolledOut);
   },
 );
+
+test.each([
+  ["enforce", true],
+  ["observe", false],
+  ["off", false],
+])("in mode %s a commit counts as rolled out: %s", async (mode, isRolledOut) => {
+  const { source, clock, seen, wait } = await openSynced(`mode: ${mode}`);
+  void wait(source.tip);
+  await clock.pass(3_000);
+  expect(seen.at(-1)).toBe(isRolledOut);
+});
 
 test("an outage is retried, and rejected credentials are not", async () => {
   const { cluster, source, clock, seen, wait } = await openSynced();
