@@ -72,6 +72,7 @@ function renderTables(tables: readonly Table[], rowsMax: number): string {
 function listTables(review: Review): readonly Table[] {
   const { changes, orphans, name } = review;
   const tiers = [...new Set(changes.map(({ tier }) => tier))];
+  const hasWaits = changes.some((each) => waitsText(each, review) !== "");
   return [
     {
       title: "Would fail",
@@ -79,13 +80,13 @@ function listTables(review: Review): readonly Table[] {
     },
     {
       title: "Rollout order",
-      columns: ["Step", "Object", "Action", "Waits for"],
+      columns: ["Step", "Object", "Action", ...(hasWaits ? ["Waits for"] : [])],
       rows: changes.map((each) =>
         markdownRow([
           String(tiers.indexOf(each.tier) + 1),
           markdownCode(name(each.id)),
           actionText(each),
-          waitsText(each, review),
+          ...(hasWaits ? [waitsText(each, review)] : []),
         ]),
       ),
     },
@@ -117,11 +118,14 @@ function failureText({ where, code, message }: Failure, { name }: Review): strin
 
 function actionText(object: ObjectStatus): string {
   if (object.action === "skip") return "skipped";
-  const verb = changeVerb(object);
+  const { diff, restartsPods } = object;
+  const isSame = diff?.source === "server" && diff.fields.length === 0 && restartsPods !== true;
+  const verb =
+    isSame && changeVerb(object) === "change" ? "apply, no field changes" : changeVerb(object);
   if (object.mode === "observe") return `${verb} (observed only)`;
   if (verb === "restart") return "**pods restart**";
   if (verb === "recreate") return "**delete and recreate**";
-  return object.restartsPods === true ? `${verb}, **pods restart**` : verb;
+  return restartsPods === true ? `${verb}, **pods restart**` : verb;
 }
 
 function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {

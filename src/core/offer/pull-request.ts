@@ -140,7 +140,12 @@ function countReverted({ adoption, offers }: OfferToRender): number {
 function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
   const rows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
-      `${placeText(drift)}: ${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}<br>${markdownCode(`${file}:${line}`)}`,
+      [
+        `**${markdownCode(objectKey(drift.id))}**`,
+        markdownCode(readablePath(drift.path)),
+        `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+        `in ${markdownCode(`${file}:${line}`)}`,
+      ].join("<br>"),
       drift.manager === "" ? "unknown" : markdownCode(drift.manager),
       offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
     ]),

@@ -42,3 +42,15 @@ test.each(["```", "`````", "\r```", "/merge", "  /close now", "\u001b[2J"])(
     expect(text).not.toMatch(/[^\P{Cc}\n]/u);
   },
 );
+
+test("the order has no column for waits if nothing waits", () => {
+  expect(render(1, "a")).toContain("| Step | Object | Action |\n");
+});
+
+test("an object that already has the new values says so", () => {
+  const diff = { source: "server", fields: [] };
+  const objects = [{ id: "ConfigMap/shop/a", action: "apply", blockers: [], conditions: [], diff }];
+  expect(renderReview("Plan", reviewPlan({ ...emptyStatus("shop"), objects }))).toContain(
+    "| apply, no field changes |",
+  );
+});

@@ -22,8 +22,8 @@ describe("the texts of a pull request", () => {
 
 | Difference: Git → cluster | Changed by | State |
 | --- | --- | --- |
-| \`ConfigMap/shop/colours\` \`data.sky\`: \`"blue"\` → \`"grey"\`<br>\`shop/colours.yaml:7\` | \`kubectl-edit\` | reverted |
-| \`ConfigMap/shop/colours\` \`data.note\`: not set → \`"grey"\`<br>\`shop/colours.yaml:8\` | unknown | not reverted |
+| **\`ConfigMap/shop/colours\`**<br>\`data.sky\`<br>\`"blue"\` → \`"grey"\`<br>in \`shop/colours.yaml:7\` | \`kubectl-edit\` | reverted |
+| **\`ConfigMap/shop/colours\`**<br>\`data.note\`<br>not set → \`"grey"\`<br>in \`shop/colours.yaml:8\` | unknown | not reverted |
 
 ## What to do
 
@@ -90,8 +90,8 @@ Lockstep-Offer: demo/shop
 
   test("a forge that takes less gets fewer rows, and the answers all the same", () => {
     const edited = Array.from({ length: 90 }, (_, at) => drift({ path: `/data/key-${at}` }));
-    const { body } = render({ edited, bodyMax: 4_000 });
-    expect(body.length).toBeLessThanOrEqual(4_000);
+    const { body } = render({ edited, bodyMax: 4_300 });
+    expect(body.length).toBeLessThanOrEqual(4_300);
     expect(body).toContain("\n- **Close** ");
     expect(body).toContain("\n\n65 more rows do not fit here.\n");
   });
