@@ -21,22 +21,27 @@ test.each(
   expect(judgeState(state)).toBe(state.label);
 });
 
-test("in the tuning sample, under 5% of unhealthy states open a gate and under 15% of healthy ones hold it", () => {
-  const states = readStateFolder("operators");
-  expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
-  const healthy = states.filter(({ label }) => label === "ready");
-  const unhealthy = states.filter(({ label }) => label !== "ready");
-  const opened = unhealthy.filter((state) => judgeState(state) === "ready");
-  const held = healthy.filter((state) => judgeState(state) !== "ready");
-  const reported = states.filter((state) => judgeState(state) === "failed");
-  const failures = states.filter(({ label }) => label === "failed");
-  // The tuned figures in docs/concepts/health.md.
-  expect([opened.length, unhealthy.length, held.length, healthy.length]).toEqual([1, 334, 11, 166]);
-  expect([reported.length, failures.length]).toEqual([66, 123]);
-  expect(opened.length / unhealthy.length).toBeLessThan(0.05);
-  expect(held.length / healthy.length).toBeLessThan(0.15);
-  expect(reported.filter(({ label }) => label !== "failed")).toEqual([]);
-});
+// The figures in docs/concepts/health.md. Once a rule is adjusted to the held-out sample, measure on a new one.
+test.each([
+  ["tuning", readStateFolder("operators"), [1, 334, 11, 166, 66, 123]],
+  ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
+])(
+  "in the %s sample, under 5 in 100 unhealthy states open a gate and under 15 healthy ones hold it",
+  (_name, states, counts) => {
+    expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
+    const healthy = states.filter(({ label }) => label === "ready");
+    const unhealthy = states.filter(({ label }) => label !== "ready");
+    const opened = unhealthy.filter((state) => judgeState(state) === "ready");
+    const held = healthy.filter((state) => judgeState(state) !== "ready");
+    const reported = states.filter((state) => judgeState(state) === "failed");
+    const failures = states.filter(({ label }) => label === "failed");
+    const groups = [opened, unhealthy, held, healthy, reported, failures];
+    expect(groups.map(({ length }) => length)).toEqual(counts);
+    expect(opened.length / unhealthy.length).toBeLessThan(0.05);
+    expect(held.length / healthy.length).toBeLessThan(0.15);
+    expect(reported.filter(({ label }) => label !== "failed")).toEqual([]);
+  },
+);
 
 test.each([
   "waiting | Running=True:Running",
