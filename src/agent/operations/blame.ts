@@ -66,7 +66,8 @@ async function blameLive(
   const isOurs = manifest !== undefined || isMember(live, rules);
   if (!isOurs) return { kind: "unmanaged", id: objectKey(id) };
   const git = manifest === undefined ? undefined : await readGit(stack, live, manifest);
-  return { kind: "found", blame: describeBlame({ id, live, manifest, git, rules }) };
+  const { secrets } = stack.source.inputs;
+  return { kind: "found", blame: describeBlame({ id, live, manifest, git, rules, secrets }) };
 }
 
 /** What the object is judged by: the commit that it was last applied at, as drift is; and what is given up of it. */

@@ -1,6 +1,5 @@
 import pLimit from "p-limit";
 import { diffChange } from "../../core/diff/change.ts";
-import { redactAgain } from "../../core/documents/redaction.ts";
 import { type ObjectStatus, type StackStatus } from "../../core/documents/status-document.ts";
 import type { SecretValues } from "../../core/inputs/secret-values.ts";
 import { objectKey } from "../../core/object/object-id.ts";
@@ -38,11 +37,6 @@ export async function addDiffs(
   );
   return {
     ...status,
-    drift: status.drift.map((each) => {
-      const text = JSON.stringify(each.live);
-      const isPasted = each.live !== null && secrets.mask(text) !== text;
-      return isPasted ? { ...each, live: redactAgain("(secret)") } : each;
-    }),
     objects: status.objects.map((each) => ({
       ...each,
       ...details.get(each.id),

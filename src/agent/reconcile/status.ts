@@ -80,6 +80,7 @@ export class StatusTracker {
       isPreview,
       // A preview shows what would be done, not what was reverted earlier.
       previous: isPreview ? { ...this.#current, drift: [] } : this.#current,
+      secrets: source.inputs.secrets,
       tip: source.tip,
       problems: source.problems,
       lints: [

@@ -48,6 +48,16 @@ export class SecretValues {
     return CHECKSUM.test(text) || this.#isIn(text) || this.#isIn(decodeBytes(text) ?? "");
   }
 
+  /** Masks a live value into which a secret was pasted. To mask what Git shows would reveal that it is also a secret. */
+  maskPasted(live: Json | undefined, desired: Json | undefined): Json | undefined {
+    if (this.#fragments.size === 0) return live;
+    const inGit = textsOf(desired);
+    const isPasted = textsOf(live).some(
+      (text) => !inGit.includes(text) && this.mask(text) !== text,
+    );
+    return isPasted ? "(secret)" : live;
+  }
+
   mask(text: string): string {
     let masked = "";
     let hiddenUntil = 0;
@@ -116,6 +126,12 @@ export class SecretValues {
     }
     return longest;
   }
+}
+
+/** The strings and numbers in a value. */
+export function textsOf(value: Json | undefined): readonly string[] {
+  if (value === undefined || value === null || typeof value === "boolean") return [];
+  return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
 }
 
 function spellingsOf(secret: string): ReadonlySet<string> {

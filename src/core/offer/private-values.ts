@@ -3,10 +3,9 @@ import { findComputed } from "../adopt/eligibility.ts";
 import { followPath, parsePath } from "../adopt/paths.ts";
 import { redactAgain } from "../documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
-import type { SecretValues } from "../inputs/secret-values.ts";
+import { type SecretValues, textsOf } from "../inputs/secret-values.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { indexOfKey } from "../manifest/parsing/reassembly.ts";
-import type { Json } from "../object/json.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
 
 /** Shorter values occur by chance. Their own fields are still recognized by path. */
@@ -71,9 +70,4 @@ export class PrivateValues {
   #hide(text: string): string {
     return this.#variables.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
   }
-}
-
-function textsOf(value: Json): readonly string[] {
-  if (value === null || typeof value === "boolean") return [];
-  return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
 }

@@ -11,6 +11,7 @@ import { isSetByAgent } from "../documents/drift-entries.ts";
 import { redactValue, showPath } from "../documents/redaction.ts";
 import { allowChange } from "../drift/allowed-changes.ts";
 import { appliedDigestOf, isSensitive } from "../inputs/render-digest.ts";
+import type { SecretValues } from "../inputs/secret-values.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
@@ -67,6 +68,8 @@ export interface BlameInput {
   /** `undefined` when Git does not have it. */
   readonly git: GitGround | undefined;
   readonly rules: StackRules;
+  /** People may have pasted these into an object that holds no secret in Git. */
+  readonly secrets?: SecretValues;
 }
 
 /** Says of each field that somebody owns who that is, since when, and by which right. Values of Secrets are masked. */
@@ -77,10 +80,7 @@ export function describeBlame(input: BlameInput): Blame {
   const apart = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
   const applied = git === undefined ? {} : withLiveValues(git.intent, live, git.released);
-  const unowned =
-    git === undefined
-      ? []
-      : findUnownedReleases(git, { id, live, owned: all, isSensitive: holdsSecrets(input) });
+  const unowned = git === undefined ? [] : findUnownedReleases(git, input, all);
   return {
     id: objectKey(id),
     stack: rules.name,
@@ -126,7 +126,7 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
   return {
     path: shown(text),
     where: readablePath(shown(text)),
-    value: redactValue(place, value),
+    value: redactValue(place, input.secrets?.maskPasted(value, wanted) ?? value),
     setByGit: isSetByGit,
     ...(isOther ? { desired: redactValue(place, wanted) } : {}),
     owners: owners
@@ -259,25 +259,22 @@ function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
  */
 function findUnownedReleases(
   git: { readonly intent: JsonObject; readonly released: readonly ReleasedPath[] },
-  seen: {
-    readonly id: ObjectId;
-    readonly live: JsonObject;
-    readonly owned: FieldSet;
-    readonly isSensitive: boolean;
-  },
+  input: BlameInput,
+  owned: FieldSet,
 ): readonly UnownedBlame[] {
-  const { id, live, owned } = seen;
+  const { id, live, secrets } = input;
   const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
   return replaceReleased(git.intent, how)
     .places.filter(({ path }) => !ownsPath(owned, path, owned))
     .map(({ path, value: wanted, by }) => {
       const text = formatPath(path);
       const found = resolvePath(live, path);
-      const place = { id, path: text, isSensitive: seen.isSensitive };
+      const place = { id, path: text, isSensitive: holdsSecrets(input) };
+      const value = found.kind === "found" ? found.value : undefined;
       return {
         path: showPath(text),
         where: readablePath(showPath(text)),
-        value: redactValue(place, found.kind === "found" ? found.value : undefined),
+        value: redactValue(place, secrets?.maskPasted(value, wanted) ?? value),
         desired: redactValue(place, wanted),
         why: explainRelease(by),
       };

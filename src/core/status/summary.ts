@@ -18,6 +18,7 @@ import type {
 } from "../documents/status-document.ts";
 import { maskMessage } from "../documents/status-masking.ts";
 import { isOpen } from "../documents/status-predicates.ts";
+import type { SecretValues } from "../inputs/secret-values.ts";
 import type { LeftOut } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { isReportable, withholdValues } from "../offer/eligibility.ts";
@@ -59,6 +60,8 @@ export interface PassRecord {
   /** What became of the requests that were answered. */
   readonly answers?: ReadonlyMap<ObjectKey, StepResult>;
   readonly previous: StackStatus;
+  /** People may have pasted these into objects that hold no secret in Git. */
+  readonly secrets?: SecretValues;
   readonly tip: string;
   readonly problems: readonly Problem[];
   readonly lints: readonly { readonly where: string; readonly what: string }[];
@@ -275,7 +278,9 @@ function driftsOf(
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, record);
-    const told = describeDrift(planned.drift, { ...planned, action });
+    const { live, desired } = planned.drift;
+    const shown = { ...planned.drift, live: record.secrets?.maskPasted(live, desired) ?? live };
+    const told = describeDrift(shown, { ...planned, action });
     const isRolled = action === "reverted" && planned.rollsPods === true;
     const drift: DriftStatus = isRolled ? { ...told, rollsPods: true } : told;
     const seenAt = seen.get(driftIdentity(drift)) ?? record.now;

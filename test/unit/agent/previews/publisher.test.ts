@@ -1,10 +1,13 @@
 import { expect, onTestFinished, test } from "vitest";
 import { plainRenderer } from "../../../../src/adapters/render/plain/renderer.ts";
 import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placeholders.ts";
+import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
 import { ForgeError } from "../../../../src/core/base/errors.ts";
 import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
+import { idOf } from "../../../../src/core/object/live-object.ts";
+import { objectKey } from "../../../../src/core/object/object-id.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -138,7 +141,7 @@ test("an encrypted value appears as a mask", async () => {
   expect(shop.comments.get(1)).toContain("data.x:\n-   old\n+   (secret)\n");
 });
 
-test("a secret that was pasted into a live object appears in no preview and no plan", async () => {
+test("a secret that was pasted into a live object appears in no preview, plan, blame or status", async () => {
   const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
   const plain = { bytes: Buffer.from(configMapText("b", "hidden")), secrets: ["hidden", "word"] };
   const shop = await open({ renderers: [plainRenderer({ sops: { decrypt: async () => plain } })] });
@@ -158,6 +161,15 @@ test("a secret that was pasted into a live object appears in no preview and no p
   expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
   source.commit(changed);
   expect(JSON.stringify(await previewStack(stack, { hasDiffs: true }))).not.toContain("hidden");
+  const blame = await blameObject(stack, idOf(live));
+  expect(JSON.stringify(blame)).toContain("word in Git");
+  expect(JSON.stringify(blame)).not.toContain("hidden");
+  const { status } = await stack.pass();
+  await stack.recorder.flush();
+  expect(status.drift).toMatchObject([{ path: "/data/y", live: "(secret)" }]);
+  expect(JSON.stringify(cluster.objects.get(objectKey(stack.state.ref.id)))).not.toContain(
+    "hidden",
+  );
 });
 
 test("a held object has its pending diff in the status, but not in the state ConfigMap", async () => {
