@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
 import { findMalformedField } from "../../../../src/core/rollout/health/malformed-status.ts";
-import { judgeState, readStates } from "../../../support/rollout/health-states.ts";
+import { judgeState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
 /** Copies of a value in which one part has the wrong shape. */
 function malform(value: Json): readonly Json[] {
@@ -35,3 +35,20 @@ test.each(["catalogue", "conventions"])(
     expect(opened.map(({ title }) => title)).toEqual([]);
   },
 );
+
+test.each([
+  "waiting | | status: active, specStatus: [Invalid]",
+  "waiting | | status: active, specStatus: {spec: Invalid}",
+  "waiting | Ready=True | currentState: [Updating the version]",
+  "waiting | Ready=True | jobStatus: {state: [Restarting]}",
+  "waiting | Ready=True | health: {status: {disk: Degraded}}",
+  "waiting | Available=True | lastOperation: {state: [Processing]}",
+  "waiting | Available=True | clusters: [{health: Healthy}, {health: {a: Unhealthy}}]",
+  "ready | | status: active, specStatus: []",
+  "ready | | status: active, nodeStatus: [{name: a}]",
+  "ready | | status: active, replicaStatus: {mode: streaming, lastResult: Failed}",
+  "ready | | status: active, httpStatus: 200, previousState: [Failed]",
+])("a state of another type holds the gate if it may hide bad news: %s", (line) => {
+  const state = parseState("Thing.example.com", line);
+  expect(judgeState(state)).toBe(state.label);
+});

@@ -9,7 +9,7 @@ import {
   type Step,
 } from "../../../object/json.ts";
 import { readPartCounts } from "./counts.ts";
-import { currentKeys, MAIN_KEYS, statusPath } from "./fields.ts";
+import { currentKeys, isMistypedState, MAIN_KEYS, statusPath, unreadable } from "./fields.ts";
 import { flagOf } from "./flags.ts";
 import { isBadWord, type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
 
@@ -67,6 +67,7 @@ function isMapOfComponents(value: JsonObject): boolean {
 function readComponent({ body, steps }: Component, generation: number): readonly Sign[] {
   if (!isJsonObject(body) || body["enabled"] === false) return [];
   return Object.entries(body).flatMap(([key, value]) => {
+    if (MAIN_KEYS.includes(key) && isMistypedState(value)) return [unreadable(...steps, key)];
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
     // Other values are left out, since some operators keep credentials in the status.

@@ -1,5 +1,14 @@
 import { pathText, quoted } from "../../../base/text.ts";
-import { isJsonObject, type JsonObject, listAt, type Step, textAt } from "../../../object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../../object/json.ts";
 import { isSummedUp, isVouchedFor } from "./conditions.ts";
 import { isTask } from "./kind-roles.ts";
 import { isBadWord, isOnlyAStep, type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
@@ -32,10 +41,25 @@ export function statusPath(...steps: readonly Step[]): string {
   return pathText(["status", ...steps]);
 }
 
-export function findStateFields(status: JsonObject): readonly StateField[] {
+function statePaths(status: JsonObject): readonly (readonly string[])[] {
   return currentKeys(status)
     .filter((key) => MAIN_KEYS.includes(key) || OTHER_KEY.test(key))
-    .flatMap((key) => [[key], ...MAIN_KEYS.map((inner) => [key, inner])])
+    .flatMap((key) => [[key], ...MAIN_KEYS.map((inner) => [key, inner])]);
+}
+
+/** Whether a state that should be text may hide bad news. A list of objects describes components, and an object may hold details. */
+export function isMistypedState(value: Json | undefined): boolean {
+  if (isJsonList(value)) return !value.every(isJsonObject);
+  return (
+    isJsonObject(value) &&
+    currentKeys(value).some(
+      (key) => !MAIN_KEYS.includes(key) && isBadWord(textAt(value, key) ?? ""),
+    )
+  );
+}
+
+export function findStateFields(status: JsonObject): readonly StateField[] {
+  return statePaths(status)
     .map((steps) => ({
       path: statusPath(...steps),
       text: textAt(status, ...steps) ?? "",
@@ -57,12 +81,11 @@ export function readStates(status: JsonObject, kind: string): readonly Sign[] {
       : [{ meaning, message: `${path} is ${quoted(text)}` }];
   });
   const others = currentKeys(status).filter((key) => isBadWord(textAt(status, key) ?? ""));
-  // A list of objects under such a name describes components.
-  const mistyped = MAIN_KEYS.filter((key) => !listAt(status, key).every(isJsonObject));
+  const mistyped = statePaths(status).filter((steps) => isMistypedState(valueAt(status, ...steps)));
   return [
     ...states,
     ...others.map((key) => quoteAsDelay(status, key)),
-    ...mistyped.map((key) => unreadable(key)),
+    ...mistyped.map((steps) => unreadable(...steps)),
   ];
 }
 
