@@ -21,7 +21,7 @@ export function openHookSecret(
   if (hooks === undefined) return undefined;
   const { secretFile, secretEnv = "" } = hooks;
   if (secretFile !== undefined) {
-    const file = new TokenFile(resolve(from.configFolder, secretFile), "the hook secret file");
+    const file = new TokenFile(resolve(from.configFolder, secretFile), "the webhook secret file");
     return async () => {
       const secret = await file.read();
       from.mask(secret);

@@ -75,7 +75,10 @@ export class PreviewApi implements PreviewForge {
       found = textAt(await this.#http.ask({ ...question, path }), "merge_base_commit", "sha");
     }
     if (found !== undefined && COMMIT.test(found)) return found;
-    throw new ForgeError("bad-answer", `the forge names no merge base for pull request ${number}`);
+    throw new ForgeError(
+      "bad-answer",
+      `the forge returned no merge base for pull request ${number}`,
+    );
   }
 
   async findComment(number: number, prefix: string): Promise<ForgeComment | undefined> {

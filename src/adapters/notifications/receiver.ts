@@ -144,7 +144,7 @@ export class Receiver implements NotificationPort {
 
 function findFailure({ statusCode, headers }: Dispatcher.ResponseData): Failure | undefined {
   if (statusCode < 300) return undefined;
-  const reason = `the receiver answered HTTP ${statusCode}`;
+  const reason = `the receiver returned HTTP ${statusCode}`;
   if (statusCode < 500 && statusCode !== 408 && statusCode !== 429) return { reason };
   const seconds = Number(headers["retry-after"]) || 0;
   return { reason, retryAfterMs: Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) };

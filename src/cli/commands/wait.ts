@@ -75,7 +75,7 @@ function describeResult({ status, hasCommit, isRolledOut }: WaitProgress): strin
   if (isOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit) return "did not finish rolling out in time";
   if (status.watch === undefined) {
-    return "is not known to be rolled out: the cluster did not answer in time";
+    return "is not known to be rolled out: the cluster did not respond in time";
   }
   return status.revision === ""
     ? "is not rolled out: the stack has no active revision"

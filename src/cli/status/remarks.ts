@@ -64,7 +64,7 @@ export function listRemarks(
         ]),
     ...listDeclined(stack.declined ?? [], name),
     ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
-    ...stack.lints.map(({ where, what }) => findingLine("lint", `${where}: ${what}`, "faint")),
+    ...stack.lints.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "faint")),
   ];
 }
 

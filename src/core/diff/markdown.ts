@@ -25,7 +25,7 @@ const OPEN_LINES_MAX = 30;
 const TARGETS_MAX = 3;
 
 const CUT_NOTICE =
-  "**This plan is cut.** Run `lockstep plan --ref <branch> --output json` for all of it.";
+  "**This plan is truncated.** Run `lockstep plan --ref <branch> --output json` for all of it.";
 
 /**
  * A plan in Markdown. All text from manifests and servers is in code spans or blocks.

@@ -67,7 +67,7 @@ export function renderFindings(scene: StackScene): readonly PageNode[] {
     renderList(scene, "No longer in Git", {
       entries: orphans.map((each) => renderOrphan(each, scene)),
     }),
-    renderList(scene, "Hints", {
+    renderList(scene, "Warnings", {
       entries: lints.map(({ where, what }) =>
         entry("alert", "quiet", [element("code", {}, where), " ", what]),
       ),

@@ -63,7 +63,7 @@ function renderNoStacks(): PageNode {
       element("code", {}, "stacks:"),
       " in ",
       element("code", {}, "agent.config.yaml"),
-      " and restart the agent.",
+      ".",
     ),
   );
 }

@@ -205,7 +205,7 @@ describe("the secret", () => {
   ] as const)("that is %s opens to nobody, and is told at the start", async (_, secret, words) => {
     const { port, folder, rung, logged } = await openHookBench(secret);
     expect(logged).toEqual([
-      `rejecting all webhooks {"why":"the hook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
+      `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
     ]);
     const answers = [
       await sendHook(port, { headers: gitlabHeaders(" ") }),

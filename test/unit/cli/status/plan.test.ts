@@ -93,7 +93,7 @@ test("all that a sync would do: take-overs first, then by tier, then the counts"
     would recreate Service/shop/web
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: would be reverted
   orphan: ConfigMap/shop/gone: no longer in Git, kept: pruning is off
-  lint: b.yaml:2:1: status is not sent
+  warning: b.yaml:2:1: status is not sent
   1 to take over, 2 to create, 1 to change, 2 to recreate, 1 to revert, 1 to restart, 1 to delete, 2 to hold, 1 to leave, 1 skipped, 1 unchanged; nothing was written
 `,
   );

@@ -170,7 +170,7 @@ test("everything about a stack, the worst first", () => {
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted
   orphan: ConfigMap/shop/old: no longer in Git, kept: pruning is off
   orphan: ConfigMap/shop/older: no longer in Git, deleted
-  lint: b.yaml:2:1: status is not sent
+  warning: b.yaml:2:1: status is not sent
 
 logs: in sync at 1a2b3c4 (0 objects)
 `,

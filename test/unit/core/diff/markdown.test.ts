@@ -25,7 +25,7 @@ test.each([
   const text = render(objects, "a line of some length\n".repeat(lines));
   expect(text.length).toBeLessThanOrEqual(MARKDOWN_LENGTH_MAX);
   expect(text).toContain(`**${objects} to change**`);
-  expect(text.includes("This plan is cut")).toBe(isCut);
+  expect(text.includes("This plan is truncated")).toBe(isCut);
   expect(text.match(/^```$/gm)?.length).toBe(text.match(/^```diff$/gm)?.length);
 });
 
