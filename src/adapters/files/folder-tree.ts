@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join, posix } from "node:path";
@@ -6,6 +5,7 @@ import pLimit from "p-limit";
 import { SourceError } from "../../core/base/errors.ts";
 import { findIgnored } from "../../core/manifest/files/selection.ts";
 import { isWithin, plainFolder, type TreeEntry } from "../../core/manifest/files/source-tree.ts";
+import { sha256Hex } from "../digest/digests.ts";
 
 const READS_MAX = 16;
 const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
@@ -48,7 +48,7 @@ export class FolderTree {
       const stats = await lstat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
-      const oid = await this.#limit(async () => hashOf(await contentOf(file, stats)));
+      const oid = await this.#limit(async () => sha256Hex(await contentOf(file, stats)));
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
       this.#entries.set(oid, entry);
       return [entry];
@@ -60,7 +60,7 @@ export class FolderTree {
     if (isOutside && findIgnored(above)(path, true)) return [];
     const names = (await readdir(join(this.#root, path))).toSorted();
     if (path !== "." && (await this.#isSubmodule(path, names))) {
-      return [{ path, kind: "submodule", oid: hashOf(path) }];
+      return [{ path, kind: "submodule", oid: sha256Hex(path) }];
     }
     const ignoreFiles = names.includes(".gitignore")
       ? new Map([...above, [path, await readFile(join(this.#root, path, ".gitignore"), "utf8")]])
@@ -97,10 +97,6 @@ export async function readingFile<Result>(
 async function contentOf(file: string, stats: Stats): Promise<Uint8Array | string> {
   if (stats.isSymbolicLink()) return await readlink(file);
   return stats.size > FILE_BYTES_MAX ? `${file}\0${stats.size}` : await readFile(file);
-}
-
-function hashOf(content: Uint8Array | string): string {
-  return createHash("sha256").update(content).digest("hex");
 }
 
 const MIB = 1024 * 1024;

@@ -1,5 +1,6 @@
 import { AccessPolicy, mayOverlap } from "../../core/access/policy.ts";
 import type { Digest } from "../../core/base/digest.ts";
+import { memoize } from "../../core/base/memoize.ts";
 import type {
   AgentConfig,
   StackConfig,
@@ -228,26 +229,19 @@ function readOnlyPorts(
   };
 }
 
-/** A memo of a pure function: each of hundreds of stacks needs the ids of all the others. */
-const described = new WeakMap<AgentConfig, readonly SiblingSetup[]>();
-
-function describeStacks(
-  config: AgentConfig,
-  sha256: SetupOutside["sha256"],
-): readonly SiblingSetup[] {
-  const { namespace } = config.agent;
-  function setOf(name: string): string {
-    return applySetId(parentId(name, namespace), sha256);
-  }
-  const stacks =
-    described.get(config) ??
-    config.stacks.map((stack) => ({
+/** Memoized, because each of hundreds of stacks needs the ids of all the others. */
+const describeStacks = memoize(
+  (config: AgentConfig, sha256: SetupOutside["sha256"]): readonly SiblingSetup[] => {
+    const { namespace } = config.agent;
+    function setOf(name: string): string {
+      return applySetId(parentId(name, namespace), sha256);
+    }
+    return config.stacks.map((stack) => ({
       name: stack.name,
       applySetId: setOf(stack.name),
       earlierSets: new Set(stack.renamedFrom.map(setOf)),
       config: stack,
       parent: parentId(stack.name, namespace),
     }));
-  described.set(config, stacks);
-  return stacks;
-}
+  },
+);

@@ -34,3 +34,8 @@ function editDistance(a: string, b: string): number {
 function cell(rows: readonly (readonly number[])[], row: number, column: number): number {
   return rows[row]?.[column] ?? 0;
 }
+
+/** The end of an error message that offers a suggestion, or nothing without one. */
+export function suggestionText(suggestion: string | undefined): string {
+  return suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
+}

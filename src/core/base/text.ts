@@ -9,6 +9,12 @@ export function compareText(a: string, b: string): number {
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
+/** Orders text by UTF-16 units. Faster than `compareText`, for orders that only need to be stable. */
+export function compareUtf16(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}
+
 /** A number with its noun: `1 object`, `2 objects`. */
 export function countText(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -1,3 +1,4 @@
+import { compareUtf16 } from "../../core/base/text.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { builtInResources } from "./built-in-resources.ts";
@@ -56,13 +57,8 @@ function inOrderOfDiscovery(resources: readonly Resource[]): readonly Resource[]
   }
   return resources.toSorted(
     (a, b) =>
-      compareTexts(rank.get(a.group) ?? "", rank.get(b.group) ?? "") ||
+      compareUtf16(rank.get(a.group) ?? "", rank.get(b.group) ?? "") ||
       compareVersions(a.version, b.version) ||
-      compareTexts(a.plural, b.plural),
+      compareUtf16(a.plural, b.plural),
   );
-}
-
-function compareTexts(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }

@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
-import { sha256 } from "../../../src/adapters/render/remote/cache.ts";
+import { sha256Hex } from "../../../src/adapters/digest/digests.ts";
 import { freePorts } from "../../real/free-ports.ts";
 import { programPath } from "../../real/programs.ts";
 import { makeCertificate } from "../../support/network/make-certificate.ts";
@@ -132,7 +132,7 @@ test("exchanges credentials for a registry token, which does not follow a redire
   const layers = [
     {
       mediaType: "application/vnd.cncf.helm.chart.content.v1.tar+gzip",
-      digest: `sha256:${sha256(archive)}`,
+      digest: `sha256:${sha256Hex(archive)}`,
     },
   ];
   const { host } = await serve(({ url, headers }, response) => {

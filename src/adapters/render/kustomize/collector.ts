@@ -2,11 +2,11 @@ import { posix } from "node:path";
 import { decodeText } from "../../../core/manifest/files/text-encoding.ts";
 import type { Json } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { Inputs } from "../build/inputs.ts";
 import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
-import { sha256 } from "../remote/cache.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
 import { isInline, kustomizationFiles, pluginFiles, stringsAt, valuesAt } from "./references.ts";
@@ -142,7 +142,7 @@ export class Collector {
     const base = parseRemoteBase(entry);
     if (base === undefined) {
       const file = this.#remotes.downloads.file(entry, where);
-      const name = `remote-${sha256(entry).slice(0, 16)}.yaml`;
+      const name = `remote-${sha256Hex(entry).slice(0, 16)}.yaml`;
       this.#inputs.add(targetOf(from.folder, name), file);
       if (pluginUser !== undefined) {
         await this.#addPlugins(pluginUser, file.path, decodeText(await file.read()).text);

@@ -1,14 +1,11 @@
-import { createHash, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { sha256Hex } from "../../digest/digests.ts";
 import { translateFileError } from "../../files/errors.ts";
 
 const UNUSED_MS_MAX = 90 * 86_400_000;
 const CHECKSUM_LENGTH = 64;
-
-export function sha256(content: string | Buffer): string {
-  return createHash("sha256").update(content).digest("hex");
-}
 
 /** Pinned downloads on disk. An entry starts with its checksum, so a damaged one is downloaded again. */
 export class DownloadCache {
@@ -19,11 +16,11 @@ export class DownloadCache {
   }
 
   async get(key: string, download: () => Promise<Buffer>): Promise<Buffer> {
-    const path = join(this.#folder, sha256(key));
+    const path = join(this.#folder, sha256Hex(key));
     const entry = await readFile(path).catch(() => Buffer.alloc(0));
     const cached = entry.subarray(CHECKSUM_LENGTH);
     try {
-      if (entry.toString("latin1", 0, CHECKSUM_LENGTH) === sha256(cached)) {
+      if (entry.toString("latin1", 0, CHECKSUM_LENGTH) === sha256Hex(cached)) {
         await utimes(path, new Date(), new Date());
         return cached;
       }
@@ -31,7 +28,7 @@ export class DownloadCache {
       const partial = `${path}.${randomUUID()}`;
       await mkdir(this.#folder, { recursive: true });
       await this.#removeUnused();
-      await writeFile(partial, [sha256(bytes), bytes]);
+      await writeFile(partial, [sha256Hex(bytes), bytes]);
       await rename(partial, path);
       return bytes;
     } catch (error) {
@@ -41,7 +38,7 @@ export class DownloadCache {
 
   /** The place for a clone, which expires like any other entry. */
   async folderFor(key: string): Promise<string> {
-    const path = join(this.#folder, `${sha256(key)}.d`);
+    const path = join(this.#folder, `${sha256Hex(key)}.d`);
     await utimes(path, new Date(), new Date()).catch(() => undefined);
     return path;
   }

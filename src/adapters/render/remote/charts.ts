@@ -1,6 +1,6 @@
 import { parse } from "yaml";
 import { isJsonObject, type Json, listAt, textAt } from "../../../core/object/json.ts";
-import { sha256 } from "./cache.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import { bodyOf, type Download, downloadError, followUrl, type Http } from "./http.ts";
 
 const MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
@@ -90,7 +90,7 @@ async function requestToken(
 
 async function readVerified(http: Http, download: Download, digest = ""): Promise<Buffer> {
   const bytes = await http.read(download);
-  if (digest !== "" && digest.replace(/^sha256:/, "") !== sha256(bytes)) {
+  if (digest !== "" && digest.replace(/^sha256:/, "") !== sha256Hex(bytes)) {
     throw downloadError(download, "the content does not match its published digest");
   }
   // Without a digest, a proxy's login page would be cached as the chart.
@@ -115,6 +115,6 @@ function parseAnswer(text: string, download: Download): Json {
       : parse(text, { schema: "failsafe", logLevel: "error", uniqueKeys: false });
     return isJsonObject(value) ? value : null;
   } catch {
-    throw downloadError(download, "the answer is not valid YAML or JSON");
+    throw downloadError(download, "the response is not valid YAML or JSON");
   }
 }

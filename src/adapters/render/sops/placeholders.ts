@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
 import { parseAllDocuments, visit } from "yaml";
 import { placeholderOf } from "../../../core/inputs/placeholders.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import { detectFormat } from "./format.ts";
 import type { Sops } from "./sops.ts";
 
@@ -16,7 +16,7 @@ export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
     if (format === undefined) return undefined;
     const secrets: string[] = [];
     function replace(ciphertext: string): string | number | boolean {
-      const digest = digestOf(ciphertext);
+      const digest = sha256Hex(ciphertext);
       secrets.push(placeholderOf(digest));
       if (ciphertext.endsWith("type:bool]")) return false;
       if (!/type:(?:int|float)\]$/.test(ciphertext)) return placeholderOf(digest);
@@ -74,8 +74,4 @@ function replaceInDocuments(
 
 function isEncrypted(value: unknown): value is string {
   return typeof value === "string" && value.startsWith("ENC[AES256_GCM,");
-}
-
-function digestOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }

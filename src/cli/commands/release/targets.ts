@@ -6,7 +6,7 @@ import {
 import { readStatus } from "../../../agent/state/content.ts";
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
 import type { Parsed, Problem } from "../../../core/base/problem.ts";
-import { suggestKey } from "../../../core/base/spelling.ts";
+import { suggestionText, suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { parentId } from "../../../core/inventory/stack-parent.ts";
@@ -294,7 +294,7 @@ async function findUnknownStack(
   if (kinds.length > 0 || unanswered.length > 0) return undefined;
   return {
     where: "arguments",
-    what: `unknown stack ${stack.name}${meantText(suggestKey(stack.name, configured))}`,
+    what: `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configured))}`,
     expected:
       "a configured stack, or one that still has objects in the cluster (a released stack has none)",
   };
@@ -315,7 +315,7 @@ function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Problem {
     name === undefined ? suggestKey(key, known.map(objectKey)) : objectKey({ ...id, name });
   return {
     where: "arguments",
-    what: `object ${key} not found in the cluster or in Git${meantText(near)}`,
+    what: `object ${key} not found in the cluster or in Git${suggestionText(near)}`,
     expected: "the ID of a managed object, as shown by `lockstep status`",
   };
 }
@@ -324,8 +324,4 @@ function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Problem {
 async function listToldIds(stack: LeavingStack): Promise<readonly string[]> {
   const status = readStatus(await readParentStatus(stack));
   return [...(status?.objects ?? []), ...(status?.orphans ?? [])].map(({ id }) => id);
-}
-
-function meantText(near: string | undefined): string {
-  return near === undefined ? "" : `; did you mean ${near}?`;
 }

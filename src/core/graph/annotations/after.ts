@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { suggestKey } from "../../base/spelling.ts";
+import { suggestionText, suggestKey } from "../../base/spelling.ts";
 import type { Lint, ScopeOf } from "../../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey, parseObjectId } from "../../object/object-id.ts";
 import { type Ends, type Gate, makeEdge, parseGate } from "../model/edge.ts";
@@ -152,7 +152,7 @@ function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationF
   const named = at < 0 ? text : text.slice(0, at);
   const id = parseObjectId(named);
   if (id === undefined || !isWellNamed(id)) {
-    const meant = meantText(written.suggestId?.(named.trim()));
+    const meant = suggestionText(written.suggestId?.(named.trim()));
     return {
       what: `has the item "${text}", which does not start with an object ID${meant}`,
       expected: GRAMMAR,
@@ -160,16 +160,12 @@ function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationF
   }
   const gate = at < 0 ? ({ kind: "rolled-out" } as const) : parseSuffix(text.slice(at + 1));
   if (gate === undefined) {
-    const meant = meantText(suggestKey(text.slice(at + 1).trim(), GATES));
+    const meant = suggestionText(suggestKey(text.slice(at + 1).trim(), GATES));
     const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${meant}`;
     return { what, expected: GRAMMAR };
   }
   const target = inNamespace(id, written);
   return "expected" in target ? target : { target, gate };
-}
-
-function meantText(near: string | undefined): string {
-  return near === undefined ? "" : `; did you mean ${near}?`;
 }
 
 function parseSuffix(text: string): AfterItem["gate"] | undefined {

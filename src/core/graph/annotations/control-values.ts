@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
 import { MODES } from "../../base/mode.ts";
-import { suggestKey } from "../../base/spelling.ts";
+import { suggestionText, suggestKey } from "../../base/spelling.ts";
 import type { ObjectProblem } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
@@ -65,6 +65,5 @@ function saidText(text: string | undefined): string {
 }
 
 function meantText(text: string | undefined, words: readonly string[]): string {
-  const near = text === undefined ? undefined : suggestKey(text.trim(), words);
-  return near === undefined ? "" : `; did you mean ${near}?`;
+  return suggestionText(text === undefined ? undefined : suggestKey(text.trim(), words));
 }

@@ -1,5 +1,6 @@
 import semver from "semver";
 import type { Problem } from "../../base/problem.ts";
+import { compareUtf16 } from "../../base/text.ts";
 import type { Hook } from "../../manifest/hook-annotations.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
@@ -174,16 +175,11 @@ function keyed(edge: Edge): Keyed {
 
 function compareKeyed(a: Keyed, b: Keyed): number {
   return (
-    compareTexts(a.dependent, b.dependent) ||
-    compareTexts(a.target, b.target) ||
-    compareTexts(a.edge.origin, b.edge.origin) ||
-    compareTexts(gateText(a.edge.gate), gateText(b.edge.gate))
+    compareUtf16(a.dependent, b.dependent) ||
+    compareUtf16(a.target, b.target) ||
+    compareUtf16(a.edge.origin, b.edge.origin) ||
+    compareUtf16(gateText(a.edge.gate), gateText(b.edge.gate))
   );
-}
-
-function compareTexts(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }
 
 /** An object's position in a rollout. A stage is one weight or wave of one phase. */

@@ -1,6 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Problem } from "../../base/problem.ts";
-import { pathText, quoted } from "../../base/text.ts";
+import { compareUtf16, pathText, quoted } from "../../base/text.ts";
 import { expandHooks } from "../../hooks/expansion.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../object/cluster-scoped-kinds.ts";
 import {
@@ -211,17 +211,12 @@ function firstOfEach(manifests: readonly Manifest[]): readonly Manifest[] {
 function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
   return manifests
     .map((manifest) => ({ manifest, key: objectKey(manifest.id) }))
-    .toSorted((a, b) => compareTexts(a.key, b.key))
+    .toSorted((a, b) => compareUtf16(a.key, b.key))
     .map(({ manifest }) => manifest);
 }
 
 function comparePlaces(a: ManifestPlace, b: ManifestPlace): number {
-  return compareTexts(a.file, b.file) || a.line - b.line || a.column - b.column;
-}
-
-function compareTexts(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
+  return compareUtf16(a.file, b.file) || a.line - b.line || a.column - b.column;
 }
 
 /** A list whose items the server tells apart by keys. */
