@@ -74,6 +74,11 @@ describeReal("Fights that nobody answers any more", () => {
       'ignore: [{ path: "/data/sky" }]',
       "ignored by a rule (ignore /data/sky)",
     ],
+    [
+      "a rule that allows the manager since",
+      'ownership: { allow: [{ manager: painter, paths: ["/data/sky"] }] }',
+      "ownership.allow painter on /data/sky",
+    ],
     ["mode observe", "mode: observe", "mode observe"],
     ["mode off", "mode: off", "mode off"],
   ])("W1: %s is told in place of a contest, and the history stays", async (_, config, why) => {

@@ -93,6 +93,21 @@ export function findAllowRule(
   );
 }
 
+/** The user's rule that lets a manager write the path in whatever way. */
+export function findUnconditionalRule(
+  manager: string,
+  { id, path }: Place,
+  { allow }: OwnershipRules,
+): AllowRule | undefined {
+  return allow.find(
+    (rule) =>
+      rule.addsOnly !== true &&
+      (rule.operation ?? rule.annotation ?? rule.marker) === undefined &&
+      matchesManager(rule.manager, manager) &&
+      coversPlace(rule, { id, path }),
+  );
+}
+
 /** Why the entry may keep a field that Git does not set, going by what the object itself shows. */
 export function inferAllowance(
   entry: ManagerEntry,
@@ -131,6 +146,12 @@ function covers(rule: AllowRule, entry: ManagerEntry, where: Place): boolean {
     (rule.annotation === undefined ||
       annotationOf(where.git ?? {}, rule.annotation) !== undefined) &&
     (rule.marker === undefined || ownsAnnotation(entry, rule.marker)) &&
+    coversPlace(rule, where)
+  );
+}
+
+function coversPlace(rule: AllowRule, where: Place): boolean {
+  return (
     (rule.kinds.length === 0 || rule.kinds.includes(kindKey(where.id))) &&
     (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, where.path)))
   );

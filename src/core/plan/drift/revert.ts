@@ -6,6 +6,7 @@ import { isJsonEqual, type JsonObject } from "../../object/json.ts";
 import { EMPTY_SET } from "../../ownership/fields/field-set.ts";
 import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
 import { valueIn } from "../../ownership/fields/resolution.ts";
+import { findUnconditionalRule, nameAllowRule } from "../../ownership/rules/allow-rules.ts";
 import { findRelease, type ReleasedPath } from "../../released/released-path.ts";
 import { replaceReleased } from "../../released/replacement.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
@@ -68,15 +69,21 @@ function isOutOfOurs({ drift }: FoundDrift): boolean {
 export function findLeftPlaces(
   item: ObjectCase,
   fights: ObjectFights,
-  { isSuspended = false }: Pick<Look, "isSuspended">,
+  { isSuspended = false, rules }: Pick<Look, "isSuspended" | "rules">,
 ): LeftPlaces {
   if (fights === NO_FIGHTS) return NOTHING_LEFT;
   const why = explainLeftObject(item) ?? (isSuspended ? "the stack is suspended" : undefined);
   if (why !== undefined) return new Map([["", why]]);
   return new Map(
-    [...fights.paths.keys()].flatMap((path) => {
+    [...fights.paths].flatMap(([path, { managers, isTaken }]) => {
       const release = path === "" ? undefined : findRelease(item.released.paths, path);
-      if (release === undefined) return [];
+      if (release === undefined) {
+        const place = { id: item.manifest.id, path };
+        const [rule, ...others] = managers.map((each) => findUnconditionalRule(each, place, rules));
+        // No rule allows a removal or a deletion, which leave the place taken.
+        const isAllowed = rule !== undefined && !others.includes(undefined) && !isTaken;
+        return isAllowed && path !== "" ? [[path, nameAllowRule(rule)] as const] : [];
+      }
       const { by, holder } = release;
       return [
         [path, by === "ignore" ? `ignored by a rule (${holder})` : `${holder} sets it`] as const,
