@@ -103,7 +103,7 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.state = new StateStore(setup);
+    this.state = new StateStore(setup, () => this.cache.relist());
     this.source = new SourceTracker(setup, {
       state: this.state,
       errors: this.errors,

@@ -37,9 +37,14 @@ export class StateStore {
   #epoch = 0;
   /** The stack was renamed, and state or members may remain under an earlier name. */
   #hasEarlierNames: boolean;
+  /** Whether the ConfigMap was there when it was last seen. */
+  #exists = false;
+  readonly #onVanished: () => void;
 
-  constructor(setup: StackSetup) {
+  /** @param onVanished Called when a read finds the ConfigMap gone although no watch reported that, as after a restore. */
+  constructor(setup: StackSetup, onVanished: () => void) {
     this.#setup = setup;
+    this.#onVanished = onVanished;
     this.ref = { id: setup.parent, apiVersion: "v1" };
     this.#hasEarlierNames = setup.earlierParents.length > 0;
   }
@@ -99,6 +104,7 @@ export class StateStore {
       const epoch = this.#epoch;
       const live = await this.#apply({ live: seen.live, content });
       if (live !== undefined) {
+        this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
         return true;
       }
@@ -166,6 +172,7 @@ export class StateStore {
     const known = this.#current;
     if (known?.live !== undefined && hasCaughtUp(watch, known.live)) {
       this.#current = { ...known, live: undefined };
+      this.#exists = false;
     }
   }
 
@@ -212,6 +219,9 @@ export class StateStore {
         `${name}: cannot read the state ConfigMap: ${seen.reason}`,
       );
     }
+    const hasVanished = this.#exists && seen.kind !== "present";
+    this.#exists = seen.kind === "present";
+    if (hasVanished) this.#onVanished();
     if (seen.kind !== "present") return { live: undefined, content: await this.#rebuild() };
     if (isForeignParent(seen.object, this.#setup.rules.applySetId)) {
       throw new ClusterError(

@@ -5,7 +5,7 @@ import { scopeOf } from "../../../../src/core/inventory/apply-set.ts";
 import { readParent, type StackParent } from "../../../../src/core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../../../src/core/object/object-id.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
-import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
 import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
@@ -184,4 +184,19 @@ describe("readStackParent", () => {
     ).rejects.toThrow("down");
     expect(cluster.writes()).toEqual([]);
   });
+});
+
+test("when the state ConfigMap has vanished behind silent watches, the objects are listed again", async () => {
+  const { stack, cluster, source } = openFakeStack();
+  async function sync(value: string): Promise<void> {
+    source.commit({ "a.yaml": configMapText("a", "1"), "b.yaml": configMapText("b", value) });
+    await stack.source.fetch();
+    for (let pass = 0; pass < 4; pass += 1) await stack.pass();
+  }
+  await sync("1");
+  cluster.isWatchBehind = true;
+  cluster.remove(PARENT);
+  cluster.remove("ConfigMap/shop/a");
+  await sync("2");
+  expect(cluster.objects.has(keyFrom("ConfigMap/shop/a"))).toBe(true);
 });
