@@ -1,6 +1,7 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../src/core/report/page-document.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 import { emptyPage, newStacksPage } from "../support/web/empty-pages.ts";
 import { findViolations } from "../support/web/find-violations.ts";
 import { hostilePage } from "../support/web/hostile-page.ts";
@@ -27,12 +28,15 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
   ["hostile", hostilePage(), '<img src=x onerror="window.hacked=1">'],
 ];
 
-const SCREENS = [
-  ["desktop, light", DESKTOP, "light"],
-  ["desktop, dark", DESKTOP, "dark"],
-  ["phone, light", PHONE, "light"],
-  ["phone, dark", PHONE, "dark"],
-] as const;
+/** The sample has each size and each colour scheme once. */
+const SCREENS = (
+  [
+    ["desktop, light", DESKTOP, "light"],
+    ["phone, dark", PHONE, "dark"],
+    ["desktop, dark", DESKTOP, "dark"],
+    ["phone, light", PHONE, "light"],
+  ] as const
+).slice(0, suiteSize({ sample: 2, soak: 4 }));
 
 describe("the page", () => {
   let browser: Browser;

@@ -33,8 +33,8 @@ import { type MovableClock, movableClock } from "../../support/time/movable-cloc
 const EVERY_MS = 1_000;
 const BATCHES = suiteSize({ sample: 2, soak: 5 });
 /** A pull request offers a hundred at most. */
-const EDITS = 60;
-const ENFORCED = 40;
+const EDITS = suiteSize({ sample: 20, soak: 60 });
+const ENFORCED = suiteSize({ sample: 20, soak: 40 });
 
 interface Scene extends GiteaStack {
   readonly clock: MovableClock;

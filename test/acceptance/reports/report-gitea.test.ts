@@ -8,6 +8,7 @@ import { briefEntries } from "../../support/git/read-ledger.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../support/network/interposing-proxy.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { passes } from "../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
@@ -18,7 +19,7 @@ const FILES = manifestFiles(COLOURS);
 const EVERY_MS = 1_000;
 const RETRY_MS = 30_000;
 const RACES = 5;
-const ROUNDS = 20;
+const ROUNDS = suiteSize({ sample: 6, soak: 20 });
 
 interface Reported extends GiteaStack {
   readonly clock: MovableClock;
@@ -133,7 +134,7 @@ describeReal("the drift reports at a real Gitea", () => {
   });
 
   test.each(["a branch of their own", "one branch"])(
-    "G3: agents of two clusters report to one repository on %s twenty times each at once: 40 commits, none lost, no merge",
+    "G3: agents of two clusters report to one repository on %s repeatedly and at once: no commit is lost, and none is a merge",
     async (kind) => {
       const at = await gitea().makeRepository();
       await (await openGiteaClone(gitea(), at)).push("main", FILES);

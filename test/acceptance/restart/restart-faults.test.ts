@@ -14,6 +14,7 @@ import {
 } from "../../support/plan/restart-scene.ts";
 import { type FollowedTemplates, followTemplates } from "../../support/rollout/follow-templates.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { hasCaughtUp } from "../../support/stack/has-caught-up.ts";
 import {
   Killed,
@@ -29,6 +30,9 @@ const CONTENT = "lockstep.dev/content-";
 
 /** A story has ended long before; without an end the test would never. */
 const REQUESTS_MAX = 60;
+
+/** A sample plays each fault at every third request. The faults start at different ones, so every request meets some. */
+const STRIDE = suiteSize({ sample: 3, soak: 1 });
 
 interface Fault {
   readonly what: string;
@@ -142,13 +146,13 @@ describeReal("a fault at each request of a restart", () => {
       async ([, , { scene, fault }], { onTestFinished }) => {
         const stage = await openStage(scene, onTestFinished);
         const faults: string[] = [];
-        for (let at = 0; at < REQUESTS_MAX; at += 1) {
+        for (let at = FAULTS.indexOf(fault) % STRIDE; at < REQUESTS_MAX; at += STRIDE) {
           const outcome = await playFault(stage, fault, at);
           faults.push(...outcome.faults);
           if (!outcome.hasCome) break;
         }
         expect(faults).toEqual([]);
-        expect(stage.value).toBeGreaterThan(5);
+        expect(stage.value).toBeGreaterThan(5 / STRIDE);
       },
     );
   });

@@ -47,7 +47,7 @@ function historiesOf(
 ): readonly { readonly title: string; readonly writes: Parameters<typeof playHistory>[1] }[] {
   return fc
     .sample(historyOf(kind), {
-      numRuns: suiteSize({ sample: Math.ceil(count / 4), soak: count }),
+      numRuns: suiteSize({ sample: Math.ceil(count / 10), soak: count }),
       seed: SEED,
     })
     .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));

@@ -61,7 +61,9 @@ export async function commitFiles(repository: string, commit: WrittenCommit): Pr
   const start = parent === "none" && tip !== "" ? `reset ${ref}\n` : "";
   const base = parent === "" || parent === "none" ? "deleteall\n" : `from ${parent}\n`;
   const stream = Buffer.concat([
-    Buffer.from(`${start}commit ${ref}\ncommitter Ada <ada@example.com> 1700000000 +0000\n`),
+    Buffer.from(
+      `${start}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> 1700000000 +0000\n`,
+    ),
     data(message),
     Buffer.from(base),
     ...Object.entries(files).flatMap(([path, content]) => {
@@ -71,9 +73,9 @@ export async function commitFiles(repository: string, commit: WrittenCommit): Pr
       const line = Buffer.from(`M ${mode} inline ${JSON.stringify(path)}\n`);
       return [line, data(isLink ? content.symlink : content)];
     }),
+    Buffer.from("\nget-mark :1\n"),
   ]);
-  await git(repository, ["fast-import", "--quiet", "--force"], stream);
-  return (await git(repository, ["rev-parse", ref])).trim();
+  return (await git(repository, ["fast-import", "--quiet", "--force"], stream)).trim();
 }
 
 function data(content: string | Buffer): Buffer {

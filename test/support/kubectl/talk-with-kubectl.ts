@@ -4,6 +4,7 @@ import {
   type EmbeddedCluster,
   startEmbeddedCluster,
 } from "../../../src/embedded/start-embedded-cluster.ts";
+import { suiteSize } from "../runner/soak.ts";
 import { holdTalk } from "./hold-talk.ts";
 import { findKubectls, type KubectlProgram } from "./kubectl-programs.ts";
 import { outputFor, parseTalk, renderTalk, type Turn } from "./kubectl-talk.ts";
@@ -14,7 +15,7 @@ const FAST = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, prov
 
 const NAMES = new Map([["embedded", "NODE"]]);
 
-const programs = findKubectls();
+const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
 
 /**
  * Holds the talks about a theme with the embedded cluster, side by side and with each kubectl: it must print what it

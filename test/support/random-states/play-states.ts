@@ -23,9 +23,9 @@ export interface PlayedStates {
 
 /** A state into which somebody else's write came between plan and pass is played anew, so often. */
 const TRIES_MAX = 4;
-const STATES = suiteSize({ sample: 40, soak: 200 });
+const STATES = suiteSize({ sample: 20, soak: 200 });
 /** States in one test. */
-const CHUNK = 20;
+const CHUNK = 10;
 
 /** The seeds of the tests; with `PREVIEW_SEED=17` or `PREVIEW_SEED=200-399` only those. */
 export function stateRanges(): readonly StateRange[] {
