@@ -133,8 +133,15 @@ export interface ClusterPort {
   ): Promise<Capabilities & { readonly silentGroups: readonly string[] }>;
   /** One fresh GET by name. */
   read(ref: ObjectRef): Promise<Sighting>;
-  /** Many fresh reads by name, bounded concurrency; refusals become `unreadable`. */
-  readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>>;
+  /**
+   * Many fresh reads by name, bounded concurrency; refusals become `unreadable`.
+   *
+   * @param read Sends the single reads that no LIST makes unnecessary.
+   */
+  readMany(
+    refs: readonly ObjectRef[],
+    read?: (ref: ObjectRef) => Promise<Sighting>,
+  ): Promise<ReadonlyMap<ObjectKey, Sighting>>;
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
   list(selection: Selection): Promise<readonly JsonObject[]>;
   /**

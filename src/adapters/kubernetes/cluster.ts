@@ -117,10 +117,13 @@ export class KubernetesCluster implements ClusterPort {
     return { kind: "unreadable", reason: refusal.message };
   }
 
-  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  async readMany(
+    refs: readonly ObjectRef[],
+    read = async (ref: ObjectRef): Promise<Sighting> => this.read(ref),
+  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
     return readMany(refs, {
       concurrency: this.#options.concurrency,
-      read: async (ref) => this.read(ref),
+      read,
       listNames: async (like) => this.#listNames(like),
     });
   }

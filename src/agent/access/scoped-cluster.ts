@@ -156,7 +156,10 @@ export class ScopedCluster implements ClusterPort {
     return reason === undefined ? this.#cluster.read(ref) : { kind: "unreadable", reason };
   }
 
-  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  async readMany(
+    refs: readonly ObjectRef[],
+    read?: ClusterPort["read"],
+  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
     const denied = new Map<ObjectKey, Sighting>();
     const allowed: ObjectRef[] = [];
     for (const ref of refs) {
@@ -164,7 +167,7 @@ export class ScopedCluster implements ClusterPort {
       if (reason === undefined) allowed.push(ref);
       else denied.set(objectKey(ref.id), { kind: "unreadable", reason });
     }
-    const seen = await this.#cluster.readMany(allowed);
+    const seen = await this.#cluster.readMany(allowed, read);
     return denied.size === 0 ? seen : new Map([...seen, ...denied]);
   }
 

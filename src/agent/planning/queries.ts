@@ -4,7 +4,7 @@ import { manifestAtKey } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SlowRequests } from "../runtime/slow-requests.ts";
+import { SLOW_REASON, type SlowRequests } from "../runtime/slow-requests.ts";
 import type { Siblings } from "../siblings/siblings.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
@@ -71,15 +71,15 @@ export class Queries {
     const held = new Set(this.#parts.requests.heldKeys);
     const earlier = ofType(questions, "manifest-at");
     const unanswered = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
+    const askOne = async (query: ClusterQuery): Promise<QueryAnswer | undefined> => {
+      const key = objectKey(query.ref.id);
+      const answer = held.has(key) ? undefined : await this.#askCluster(query);
+      if (answer === undefined) slow.push(key);
+      return answer;
+    };
     const answers = await Promise.all([
-      this.#readMany(isBatch ? reads : []),
-      mapConcurrently(singles, this.#setup.concurrency, async (query) => {
-        const answer = held.has(objectKey(query.ref.id))
-          ? undefined
-          : await this.#askCluster(query);
-        if (answer === undefined) slow.push(objectKey(query.ref.id));
-        return answer;
-      }),
+      this.#readMany(isBatch ? reads : [], askOne),
+      mapConcurrently(singles, this.#setup.concurrency, askOne),
       this.#askGitInTime(
         earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
         slow,
@@ -112,8 +112,15 @@ export class Queries {
     });
   }
 
-  async #readMany(queries: readonly Query<"object">[]): Promise<readonly QueryAnswer[]> {
-    const seen = await this.#setup.ports.cluster.readMany(queries.map(({ ref }) => ref));
+  async #readMany(
+    queries: readonly Query<"object">[],
+    askOne: (query: ClusterQuery) => Promise<QueryAnswer | undefined>,
+  ): Promise<readonly QueryAnswer[]> {
+    const refs = queries.map(({ ref }) => ref);
+    const seen = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
+      const answer = await askOne({ ask: "object", ref });
+      return answer?.ask === "object" ? answer.value : { kind: "unreadable", reason: SLOW_REASON };
+    });
     return [...seen].map(([object, value]) => ({ ask: "object", object, value }));
   }
 

@@ -105,9 +105,12 @@ export class FakeCluster implements ClusterPort {
     return object === undefined ? { kind: "absent" } : { kind: "present", object };
   }
 
-  async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Sighting>> {
+  async readMany(
+    refs: readonly ObjectRef[],
+    read = async (ref: ObjectRef) => this.#readOrNot(ref),
+  ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
     const seen = await Promise.all(
-      refs.map(async (ref) => [objectKey(ref.id), await this.#readOrNot(ref)] as const),
+      refs.map(async (ref) => [objectKey(ref.id), await read(ref)] as const),
     );
     return new Map(seen);
   }

@@ -268,3 +268,18 @@ test("a stack that watches single namespaces is not in sync while a watch has fa
     expect(await inSync(fake)).toEqual([!isDown, !isDown]);
   }
 });
+
+test("a slow read among many holds only its object", async () => {
+  const fake = await openSynced();
+  const names = Array.from({ length: 30 }, (_, index) => `new-${index}`);
+  delay(fake, "read ConfigMap/shop/new-7", 30_000);
+  const added = names.map((name) => [`${name}.yaml`, configMapText(name, "1")]);
+  fake.source.commit({ ...files("2"), ...Object.fromEntries(added) });
+  function missing() {
+    return names.filter((name) => textAt(live(fake, name), "data", "x") === undefined);
+  }
+  await fake.clock.pass(10_000);
+  expect([values(fake), missing(), fake.stack.status.inSync]).toEqual(["222", ["new-7"], false]);
+  await fake.clock.pass(120_000);
+  expect([missing(), fake.stack.status.inSync]).toEqual([[], true]);
+});
