@@ -248,15 +248,15 @@ describe("an exec plugin beside the kubeconfig", () => {
     ["echo >&2; echo Enter code >&2; read code", /exited with 1: Enter code$/],
     ["echo secret", /did not print an ExecCredential as JSON$/],
     ["echo {}", /neither a token nor a certificate/],
-    ["exec yes", /printed more than 1 MiB/],
+    [`exec node -p '"y".repeat(2e6)'`, /printed more than 1 MiB/],
   ])("`%s` is reported", async (script, message) => {
     await expect((await withPlugin(script)).cache.get()).rejects.toThrow(message);
   });
 
   test("is stopped at its time limit", async () => {
-    await expect((await withPlugin("exec sleep 60", 100)).cache.get()).rejects.toThrow(
-      "did not finish within 0.1s",
-    );
+    await expect(
+      (await withPlugin("exec node -e 'setTimeout(() => {}, 60000)'", 100)).cache.get(),
+    ).rejects.toThrow("did not finish within 0.1s");
   });
 });
 
