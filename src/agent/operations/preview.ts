@@ -34,7 +34,7 @@ export async function previewStack(
 }
 
 /**
- * How the cluster differs from Git now, and what an agent took back before and Git has not adopted. Writes nothing.
+ * How the cluster differs from Git now, and the reverted changes that Git has not adopted. Writes nothing.
  *
  * @throws {ClusterError} when the parent cannot be read.
  */

@@ -23,7 +23,7 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
  * What a change does to an object.
  *
  * @param tried The result of the dry run, unless the server rejected it.
- * @param stack `secrets` are those that people may have pasted into the live object.
+ * @param options `secrets` are those that people may have pasted into the live object.
  */
 export function diffChange(
   change: PendingChange & { readonly step: WriteStep },
