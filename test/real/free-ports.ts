@@ -1,27 +1,44 @@
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { createServer, type Server } from "node:net";
+import { createServer } from "node:net";
 
-/** Loopback TCP ports that nobody listens on now. All are held open until the last one is known, so they differ. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = await Promise.all(Array.from({ length: count }, async () => listen()));
-  const ports = servers.map(portOf);
-  await Promise.all(
-    servers.map(async (server) => {
-      server.close();
-      await once(server, "close");
-    }),
-  );
+/** Below the ephemeral range, where any connection or `listen(0)` could take a port before its server starts. */
+const RANGE = { from: 20_000, to: 32_768 };
+const CANDIDATES = 1_000;
+
+/** Loopback TCP ports that are unused, and reserved for this process until it exits. */
+export async function freePorts(
+  count: number,
+  first = randomInt(RANGE.from, RANGE.to - CANDIDATES),
+): Promise<readonly number[]> {
+  const ports: number[] = [];
+  for (let port = first; ports.length < count; port += 1) {
+    if (port === first + CANDIDATES) throw new Error(`no free port from ${first} to ${port}`);
+    if ((await reserve(port)) && (await canListen(port))) ports.push(port);
+  }
   return ports;
 }
 
-async function listen(): Promise<Server> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  return server;
+/** The UDP port of the same number is the lock: it leaves TCP free, and the system releases it on exit. */
+async function reserve(port: number): Promise<boolean> {
+  const lock = createSocket("udp4").bind(port, "127.0.0.1").unref();
+  try {
+    await once(lock, "listening");
+    return true;
+  } catch {
+    lock.close();
+    return false;
+  }
 }
 
-function portOf(server: Server): number {
-  const address = server.address();
-  if (address === null || typeof address === "string") throw new Error("no TCP port");
-  return address.port;
+async function canListen(port: number): Promise<boolean> {
+  const server = createServer().listen(port, "127.0.0.1");
+  try {
+    await once(server, "listening");
+  } catch {
+    return false;
+  }
+  await once(server.close(), "close");
+  return true;
 }

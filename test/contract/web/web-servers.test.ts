@@ -5,6 +5,7 @@ import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { type ServerOptions, startServer } from "../../../src/web/http/server.ts";
 import { type PageOptions, startPageServer } from "../../../src/web/page-server.ts";
 import { startProbesServer } from "../../../src/web/probes-server.ts";
+import { freePorts } from "../../real/free-ports.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { driftStatus, NOW_MS, stackStatus } from "../../support/documents/status-builder.ts";
 import { ask } from "../../support/web/ask.ts";
@@ -19,14 +20,18 @@ afterEach(async () => {
 });
 
 async function probes(isReady = true, stuck: readonly string[] = []): Promise<number> {
-  const server = await startProbesServer(LOOPBACK, {
-    isReady: () => isReady,
-    findStuck: () => stuck,
-    metrics: {
-      text: async () => "lockstep_passes_total 1\n",
-      contentType: "text/plain; version=0.0.4",
+  const [port] = await freePorts(1);
+  const server = await startProbesServer(
+    { ...LOOPBACK, port },
+    {
+      isReady: () => isReady,
+      findStuck: () => stuck,
+      metrics: {
+        text: async () => "lockstep_passes_total 1\n",
+        contentType: "text/plain; version=0.0.4",
+      },
     },
-  });
+  );
   open.push(server);
   return server.port;
 }
