@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
 import { atomicFs } from "./atomic-fs.ts";
+import { PackCache } from "./pack-cache.ts";
 
 interface GitObject {
   readonly type: "blob" | "commit" | "tree" | "tag";
@@ -41,7 +42,7 @@ export class ObjectStore {
   readonly gitdir: string;
   /** Reads in progress. After a push, every stack of the repository reads the same commit and root tree. */
   readonly #reading = new Map<string, Promise<GitObject | undefined>>();
-  #cache: object = {};
+  #packs = new PackCache();
   #servedBytes = 0;
 
   constructor(gitdir: string) {
@@ -50,11 +51,11 @@ export class ObjectStore {
 
   /** To be passed to the library's other calls on the same folder. */
   get cache(): object {
-    return this.#cache;
+    return this.#packs.option;
   }
 
   dropCache(): void {
-    this.#cache = {};
+    this.#packs = new PackCache();
     this.#servedBytes = 0;
   }
 
@@ -76,11 +77,12 @@ export class ObjectStore {
     // A packed object needs no asynchronous I/O, so timers would starve during a large checkout.
     await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
+    await this.#packs.reuseBases();
     try {
       const found = await readObject({
         fs: lookupFs,
         gitdir: this.gitdir,
-        cache: this.#cache,
+        cache: this.cache,
         oid,
         format: "content",
       });

@@ -1,0 +1,42 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ObjectStore } from "../../../src/adapters/git/store/object-store.ts";
+import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
+
+/** Two packs whose objects lie at the same offsets, each with chains of deltas. */
+async function openPacks() {
+  const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-packs-")));
+  onTestFinished(async () => rm(folder, { recursive: true }));
+  const texts = new Map<string, string>();
+  for (const pack of ["a", "b"]) {
+    const files = Array.from({ length: 120 }, (_, index) => [
+      `${pack}-${index}`,
+      `${"a line that all files share\n".repeat(40)}${pack}-${index}\n`,
+    ]);
+    await commitFiles(folder, { files: Object.fromEntries(files) });
+    for (const [name, text] of files) texts.set(name, text);
+  }
+  const listing = await git(folder, ["ls-tree", "--format=%(objectname) %(path)", "main"]);
+  const blobs = listing
+    .trim()
+    .split("\n")
+    .map((line) => line.split(" "))
+    .map(([oid, name]) => ({ oid, text: texts.get(name) }));
+  return { store: new ObjectStore(folder), blobs };
+}
+
+test("files that are stored as deltas are read whole", async () => {
+  const { store, blobs } = await openPacks();
+  const read: string[] = [];
+  for (const { oid } of blobs) read.push(Buffer.from(await store.read(oid, "blob")).toString());
+  expect(read).toEqual(blobs.map(({ text }) => text));
+});
+
+test("an object that was unpacked is reused", async () => {
+  const { store, blobs } = await openPacks();
+  const [{ oid }] = blobs;
+  await store.read(oid, "blob");
+  expect(await store.read(oid, "blob")).toBe(await store.read(oid, "blob"));
+});
