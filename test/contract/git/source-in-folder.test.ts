@@ -101,8 +101,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
   ])("calls when the branch changes by $how, and not when something else does", async ({ act }) => {
     const { folder, url } = await world.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const calls = watchCalls(url, eventsOnly);
-    await settle();
+    const calls = await watchCalls(url, eventsOnly);
     await commitFiles(folder, { files: { a: "1" }, branch: "other" });
     await git(folder, ["pack-refs", "--all"]);
     await settle();
@@ -113,8 +112,7 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
   });
 
   test("calls when the repository comes into being, and no more after stop", async () => {
-    const calls = watchCalls("later.git", realClock);
-    await settle();
+    const calls = await watchCalls("later.git", realClock);
     const folder = await makeRepository(join(world.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
     await expect.poll(() => calls.count, { timeout: 5_000 }).toBeGreaterThan(0);
@@ -125,11 +123,30 @@ describe("a source in a folder", { timeout: 60_000 }, () => {
     expect(calls.count).toBe(before);
   });
 
-  function watchCalls(url: string, clock: ClockPort): { readonly count: number; stop(): void } {
+  test("calls for a commit that the watch's first read already sees", async () => {
+    const { folder, url } = await world.makeRepository();
+    await commitFiles(folder, { files: { a: "1" } });
+    const source = world.openSource(url, { clock: eventsOnly });
+    await source.findTip();
+    // The watch starts in the background, so a fetch and a commit can both precede its first read.
+    const missed = await commitFiles(folder, { files: { a: "2" } });
+    const fetches: Promise<string>[] = [];
+    const stop = source.watch(() => fetches.push(source.findTip()));
+    await expect.poll(async () => fetches[0], { timeout: 4_000 }).toBe(missed);
+    stop();
+  });
+
+  /** Counts the calls after the one for the first read. */
+  async function watchCalls(
+    url: string,
+    clock: ClockPort,
+  ): Promise<{ readonly count: number; stop(): void }> {
     const state = { count: 0 };
     const stop = world.openSource(url, { clock }).watch(() => {
       state.count += 1;
     });
+    await expect.poll(() => state.count, { timeout: 4_000 }).toBe(1);
+    state.count = 0;
     return {
       get count() {
         return state.count;

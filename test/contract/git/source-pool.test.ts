@@ -74,11 +74,10 @@ test("a local commit reaches the stacks that still watch", async () => {
   const told = new Set<string>();
   a.watch(() => told.add("a"));
   b.watch(() => told.add("b"));
+  await eventually("the first read is reported", () => told.size === 2);
+  told.clear();
   await a.close();
-  // A commit that comes before the watcher's first read is its baseline, not a change.
-  await eventually("a stack is told", async () => {
-    await commitFiles(folder, { files: { "b/y": "3" } });
-    return told.size > 0;
-  });
+  await commitFiles(folder, { files: { "b/y": "3" } });
+  await eventually("a stack is told", () => told.size > 0);
   expect([...told]).toEqual(["b"]);
 });

@@ -98,17 +98,10 @@ test("a new matching tag in a local repository triggers the watch", async () => 
   const world = await makeFolderWorld();
   onTestFinished(async () => world.close());
   const { folder, url } = await world.makeRepository();
-  const commits = [await release(folder, "a"), await release(folder, "b")];
+  const commit = await release(folder, "a");
   const onChange = vi.fn<() => void>();
   world.openSource(url, { config: { semver: "1.x" } }).watch(onChange);
-  // The watch starts in the background, so the first tag may come too early for it.
-  let minor = 0;
-  await vi.waitFor(
-    async () => {
-      minor += 1;
-      await git(folder, ["tag", `v1.${minor}.0`, commits[minor % 2] ?? ""]);
-      expect(onChange).toHaveBeenCalled();
-    },
-    { timeout: 20_000, interval: 200 },
-  );
+  await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(1), { timeout: 20_000 });
+  await git(folder, ["tag", "v1.1.0", commit]);
+  await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(2), { timeout: 20_000 });
 });

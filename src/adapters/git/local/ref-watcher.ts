@@ -22,10 +22,13 @@ interface Watch {
 /**
  * Calls back when a ref of a local repository gets another value, however it got it. File events say only "look again";
  * what counts is the ref's value, read after each event and every two seconds.
+ *
+ * The first read calls back too: it runs in the background, so the ref may have moved since the caller last resolved it.
  */
 export class RefWatcher {
   readonly #watch: Watch;
-  #value: string | undefined;
+  /** `null` until the first read. */
+  #value: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
   #watched = "";
   #cancel: () => void = doNothing;
@@ -34,7 +37,7 @@ export class RefWatcher {
 
   constructor(options: Watch) {
     this.#watch = options;
-    void this.#look({ isFirst: true });
+    void this.#look();
   }
 
   stop(): void {
@@ -43,11 +46,11 @@ export class RefWatcher {
     this.#closeWatchers();
   }
 
-  async #look(round: { readonly isFirst: boolean }): Promise<void> {
+  async #look(): Promise<void> {
     this.#isSoon = false;
     const value = await this.#readValue();
     if (this.#isStopped) return;
-    const isChanged = !round.isFirst && value !== this.#value;
+    const isChanged = value !== this.#value;
     this.#value = value;
     // An event that came while we read has its own look.
     if (!this.#isSoon) this.#lookAfter(POLL_MS);
@@ -64,7 +67,7 @@ export class RefWatcher {
 
   #lookAfter(delayMs: number): void {
     this.#cancel();
-    this.#cancel = this.#watch.clock.after(delayMs, () => void this.#look({ isFirst: false }));
+    this.#cancel = this.#watch.clock.after(delayMs, () => void this.#look());
   }
 
   async #readValue(): Promise<string | undefined> {
