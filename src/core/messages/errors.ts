@@ -74,7 +74,7 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
     case "unreachable":
       return `${what} cannot be read: these objects are held until the repository is reachable`;
     case "lost":
-      return `${what} is no longer in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; push that commit again to have the drift reported`;
+      return `${what} is not in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; this is expected after a sync from a folder; if the commit was removed from Git, push it again to have the drift reported`;
   }
 }
 
