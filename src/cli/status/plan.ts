@@ -83,7 +83,7 @@ function listPlan(stack: StackStatus, nowMs: number): readonly Line[] {
     ]),
     ...listRemarks(stack, { nowMs, tense: "planned" }),
     ...(leftOut === undefined ? [] : [[`  ${explainLeftOut(leftOut)}`]]),
-    [`  ${hasLooked(stack) ? countsText(stack.objects) : "no plan"}; nothing was written`],
+    [`  ${hasLooked(stack) ? countsText(stack) : "no plan"}; nothing was written`],
   ];
 }
 
@@ -207,20 +207,29 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
   return restartsPods === false && takesOver.length > 0 ? "; no pod restarts" : "";
 }
 
-function countsText(objects: readonly ObjectStatus[]): string {
+function countsText(stack: StackStatus): string {
+  const { objects } = stack;
   const moved = objects.flatMap((object) => {
     const verb = verbOf(object);
     return verb === undefined ? [] : [isUnwritten(object) ? `${verb}, observed` : verb];
   });
   const unchanged = objects.length - moved.length;
+  const verbs = [...moved, ...findPruned(stack).map(() => "delete")];
   const parts = [
     ...VERBS.flatMap((verb) => [
-      countOf(moved, verb, verb === "skip" ? "skipped" : `to ${verb}`),
-      countOf(moved, `${verb}, observed`, `to ${verb} (observed only)`),
+      countOf(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
+      countOf(verbs, `${verb}, observed`, `to ${verb} (observed only)`),
     ]).flatMap((each) => each ?? []),
     ...(unchanged === 0 ? [] : [`${unchanged} unchanged`]),
   ];
   return parts.length === 0 ? "nothing to do" : parts.join(", ");
+}
+
+/** An orphan that is already being deleted needs no write. A suspended stack lists no writes at all. */
+function findPruned({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
+  return orphans.filter(
+    ({ action, writes }) => action === "prune" && (writes !== undefined || suspended !== undefined),
+  );
 }
 
 function countOf(moved: readonly string[], what: string, words: string): string | undefined {

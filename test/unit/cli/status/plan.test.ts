@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderPlan } from "../../../../src/cli/status/plan.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import type { OrphanStatus, StackStatus } from "../../../../src/core/documents/status-document.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -247,4 +247,51 @@ test("what a sync would only give up", () => {
     "      spec.replicas released to other field managers",
     "  1 to release; nothing was written",
   ]);
+});
+
+const PRUNED: OrphanStatus = {
+  id: "ConfigMap/shop/a",
+  action: "prune",
+  reason: "removed from Git",
+};
+
+test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
+  {
+    title: "orphans that would be pruned",
+    stack: {
+      objects: [objectStatus(WEB, { action: "apply" }), objectStatus(ES)],
+      orphans: [
+        { ...PRUNED, writes: ["delete"] },
+        { ...PRUNED, id: "ConfigMap/shop/b", writes: ["delete"] },
+      ],
+    },
+    counts: "1 to change, 2 to delete, 1 unchanged",
+  },
+  {
+    title: "a prune that is the only change",
+    stack: { orphans: [{ ...PRUNED, writes: ["delete"] }] },
+    counts: "1 to delete",
+  },
+  {
+    title: "what a suspended stack would prune",
+    stack: {
+      orphans: [PRUNED],
+      suspended: { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" },
+    },
+    counts: "1 to delete",
+  },
+  {
+    title: "no orphan that is kept, held or already being deleted",
+    stack: {
+      objects: [objectStatus(WEB)],
+      orphans: [
+        { id: "ConfigMap/shop/a", action: "keep", reason: "pruning is off" },
+        { id: "ConfigMap/shop/b", action: "hold", reason: "confirm it" },
+        { id: "ConfigMap/shop/c", action: "prune", reason: "it is being deleted" },
+      ],
+    },
+    counts: "1 unchanged",
+  },
+])("the summary counts $title", ({ stack, counts }) => {
+  expect(text(stackStatus(stack)).split("\n").at(-2)).toBe(`  ${counts}; nothing was written`);
 });
