@@ -1,10 +1,10 @@
 import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readServer } from "./api/credentials/read-server.ts";
+import { readServer } from "./api/credentials/kubeconfig.ts";
 import { EmbeddedError } from "./base/embedded-error.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
-import { startEmbeddedCluster } from "./start-embedded-cluster.ts";
+import { startEmbeddedCluster } from "./embedded-cluster.ts";
 
 /** The embedded cluster of a work folder. */
 export interface OpenEmbedded {

@@ -17,12 +17,11 @@ import {
   unionSets,
 } from "../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
-import { compareValues } from "../../src/embedded/ownership/values/compare-values.ts";
-import { everyPath } from "../../src/embedded/ownership/values/every-path.ts";
-import { fieldPathText } from "../../src/embedded/ownership/values/field-path-text.ts";
-import { mergeValues } from "../../src/embedded/ownership/values/merge-values.ts";
-import { ownedSet } from "../../src/embedded/ownership/values/owned-set.ts";
-import { removePaths } from "../../src/embedded/ownership/values/remove-paths.ts";
+import { compareValues, everyPath } from "../../src/embedded/ownership/values/comparison.ts";
+import { fieldPathText } from "../../src/embedded/ownership/values/field-path.ts";
+import { ownedSet } from "../../src/embedded/ownership/values/field-sets.ts";
+import { mergeValues } from "../../src/embedded/ownership/values/merge.ts";
+import { removePaths } from "../../src/embedded/ownership/values/pruning.ts";
 import { playWrites, type Write } from "../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
 import { runs } from "../support/runner/property-runs.ts";

@@ -3,13 +3,13 @@ import { expect, test } from "vitest";
 import { isJsonObject, type Json } from "../../src/core/object/json.ts";
 import { StatusError } from "../../src/embedded/base/status-error.ts";
 import { schemaOfCrd } from "../../src/embedded/schema/crd-schema.ts";
-import { decodeObject } from "../../src/embedded/schema/decoding/decode-object.ts";
+import { decodeObject } from "../../src/embedded/schema/decoding/object-decoder.ts";
 import { fillDefaults } from "../../src/embedded/schema/default-values.ts";
 import { loadKubernetesTypes } from "../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../src/embedded/schema/make-schema.ts";
 import type { Schema } from "../../src/embedded/schema/schema.ts";
+import { makeSchema } from "../../src/embedded/schema/schema.ts";
 import { strategicMerge } from "../../src/embedded/schema/strategic-merge/strategic-merge.ts";
-import { checkValues } from "../../src/embedded/schema/validation/check-values.ts";
+import { checkValues } from "../../src/embedded/schema/validation/object-checks.ts";
 
 const types = loadKubernetesTypes();
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];

@@ -7,11 +7,21 @@ import {
   textsAt,
 } from "../../core/object/json.ts";
 import { schemaOfCrd } from "../schema/crd-schema.ts";
+import { decodeTyped } from "../schema/decoding/typed-decoder.ts";
+import { fillDefaults } from "../schema/default-values.ts";
+import type { Schema } from "../schema/schema.ts";
+import { checkValues } from "../schema/validation/object-checks.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
-import { compareVersions } from "./compare-versions.ts";
-import { customStrategy } from "./custom-strategy.ts";
-import type { Resource, ScalePaths, Subresource } from "./model/resource.ts";
+import {
+  makeStrategy,
+  type Resource,
+  type ScalePaths,
+  type Strategy,
+  type Subresource,
+} from "./model/resource.ts";
+import { withinTime } from "./model/time-limit.ts";
 import { SUBRESOURCE_VERBS } from "./resource-row.ts";
+import { compareVersions } from "./version-order.ts";
 
 /** In the order in which discovery gives them for custom resources. */
 const VERBS = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
@@ -119,4 +129,45 @@ function scalePathsOf(scale: JsonObject | undefined): ScalePaths | undefined {
 /** `.spec.replicas` as field names. */
 function fieldNames(path: string | undefined): readonly string[] {
   return (path ?? "").split(".").filter((each) => each !== "");
+}
+
+/** What a CRD says about one of its versions, as far as writes care. */
+interface CustomKind {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  readonly schema: Schema;
+  readonly isNamespaced: boolean;
+  readonly hasStatus: boolean;
+}
+
+/**
+ * The strategy of custom resources: defaults and checks are those of the CRD's schema.
+ *
+ * @param timeMsMax how long each of them may take, in milliseconds; without it, and at most, what `withinTime` gives a request in all.
+ */
+export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
+  return makeStrategy({
+    setDefaults: (object) =>
+      withinTime(
+        () => fillDefaults(withPlainMetadata(object, kind.schema), kind.schema),
+        timeMsMax,
+      ),
+    prepareCreate: (object) => (kind.hasStatus ? withoutStatus(object) : object),
+    validate: (object) => withinTime(() => checkValues(object, kind.schema), timeMsMax),
+    generation: "spec",
+  });
+}
+
+/** Metadata goes through the same Go struct in all kinds, which knows neither nulls nor empty maps. */
+function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
+  const type = schema.properties.get("metadata");
+  const metadata = objectAt(object, "metadata");
+  if (type === undefined || metadata === undefined) return object;
+  return { ...object, metadata: decodeTyped(metadata, type).object };
+}
+
+function withoutStatus(object: JsonObject): JsonObject {
+  const { status: _, ...rest } = object;
+  return rest;
 }

@@ -8,11 +8,11 @@ import {
 } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/fields/field-set.ts";
-import { goJsonText } from "../schema/scalars/go-json-text.ts";
+import { goJsonText } from "../schema/scalars/go-text.ts";
 import type { TrackedResource } from "./tracked-resource.ts";
-import { compareValues } from "./values/compare-values.ts";
-import { findTypeFaults } from "./values/find-type-faults.ts";
-import { ownedSet } from "./values/owned-set.ts";
+import { compareValues } from "./values/comparison.ts";
+import { ownedSet } from "./values/field-sets.ts";
+import { findTypeFaults } from "./values/type-faults.ts";
 
 /** Where `kubectl apply` without `--server-side` keeps what it applied last. */
 const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";

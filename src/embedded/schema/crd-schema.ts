@@ -7,8 +7,7 @@ import {
   textsAt,
 } from "../../core/object/json.ts";
 import { loadKubernetesTypes } from "./kubernetes-types.ts";
-import { listTypeOf, makeSchema, plainTypeOf } from "./make-schema.ts";
-import type { Schema } from "./schema.ts";
+import { listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
 
 const OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 const MARK = "x-kubernetes-";

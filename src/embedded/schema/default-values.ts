@@ -1,5 +1,4 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core/object/json.ts";
-import { isNothing } from "./is-nothing.ts";
 import type { Schema } from "./schema.ts";
 
 /**
@@ -35,4 +34,13 @@ function fillValue(value: Json, schema: Schema): Json {
 function defaultOf({ defaultValue, go }: Schema): Json | undefined {
   const isDropped = go?.zero === "dropped" && (defaultValue === "" || defaultValue === 0);
   return isDropped ? undefined : defaultValue;
+}
+
+/**
+ * Whether null stands for a field that is missing, in custom kinds. `any` of a free map keeps its nulls. In built-in kinds
+ * null was read as nothing already, or is what the server shows.
+ * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
+ */
+export function isNothing(value: Json, { go, isNullable, type, isOpen }: Schema): boolean {
+  return value === null && go === undefined && !isNullable && (type !== "any" || isOpen);
 }

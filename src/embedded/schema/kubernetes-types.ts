@@ -8,9 +8,7 @@ import {
   textAt,
   textsAt,
 } from "../../core/object/json.ts";
-import { goScalarOf } from "./go-scalar.ts";
-import { listTypeOf, makeSchema, plainTypeOf } from "./make-schema.ts";
-import type { GoField, Schema } from "./schema.ts";
+import { type GoField, listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
 
 /** Which kind in which version. */
 interface GroupVersionKind {
@@ -160,4 +158,15 @@ function goNameOf(typeName: string): string {
 
 function zeroOf(zero: string | undefined): GoField["zero"] {
   return zero === "kept" || zero === "shown" || zero === "null" ? zero : "dropped";
+}
+
+const SCALARS: ReadonlyMap<string, string> = new Map([
+  ["string", "string"],
+  ["boolean", "bool"],
+  ["number", "float64"],
+]);
+
+/** What Go calls a scalar type; integers are named by their format. */
+export function goScalarOf({ type, format }: Pick<Schema, "type" | "format">): string {
+  return SCALARS.get(type) ?? format;
 }

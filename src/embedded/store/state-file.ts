@@ -11,12 +11,9 @@ import {
 import { join } from "node:path";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { StatusError } from "../base/status-error.ts";
-import { lockFolder } from "./lock-folder.ts";
-import { notWritable } from "./not-writable.ts";
-import { readRegularFile } from "./read-regular-file.ts";
-import { type ReadState, readState } from "./read-state.ts";
-import { stateHeader } from "./state-record.ts";
-import { systemCode } from "./system-code.ts";
+import { notWritable, readRegularFile, systemCode } from "./file-access.ts";
+import { lockFolder } from "./folder-lock.ts";
+import { type ReadState, readState, stateHeader } from "./state-format.ts";
 
 /** What the system says when there is no room. */
 const FULL = ["ENOSPC", "EDQUOT", "EFBIG"];
@@ -31,7 +28,7 @@ const GRACE_MAX = 4;
 const FILE_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** How to open a state file. */
-export interface StateFileOptions {
+interface StateFileOptions {
   readonly folder: string;
   /** Of the state when there is none yet. */
   readonly firstRevision: number;

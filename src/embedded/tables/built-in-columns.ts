@@ -1,5 +1,13 @@
-import type { Column } from "./cells/column.ts";
-import { column, NAME_COLUMN, textCell } from "./cells/make-column.ts";
+import {
+  AGE_COLUMN,
+  ageCell,
+  type Column,
+  column,
+  countCell,
+  countColumn,
+  NAME_COLUMN,
+  textCell,
+} from "./cells/column.ts";
 import { CLUSTER_COLUMNS } from "./cluster-columns.ts";
 import { CONFIG_COLUMNS } from "./config-columns.ts";
 import { EVENT_COLUMNS } from "./event-columns.ts";
@@ -34,4 +42,20 @@ export function builtInColumns({
   kind: string;
 }): readonly Column[] {
   return COLUMNS.get(group === "" ? kind : `${kind}.${group}`) ?? PLAIN_COLUMNS;
+}
+
+const COUNTS = [
+  countColumn("Desired", countCell("spec", "replicas")),
+  countColumn("Available", countCell("status", "replicas")),
+];
+
+/** All columns for the `Scale` of an object. What the server shows of them differs a little for custom kinds. */
+export function scaleColumns({ isCustom }: { readonly isCustom: boolean }): readonly Column[] {
+  return isCustom
+    ? [
+        NAME_COLUMN,
+        ...COUNTS,
+        column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),
+      ]
+    : [column("Name", textCell("metadata", "name")), ...COUNTS, AGE_COLUMN];
 }

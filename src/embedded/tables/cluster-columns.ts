@@ -1,8 +1,8 @@
 import { compareText } from "../../core/base/text.ts";
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
+  type Column,
   column,
   conditionOf,
   countCell,
@@ -11,7 +11,7 @@ import {
   NAME_COLUMN,
   textCell,
   wideColumn,
-} from "./cells/make-column.ts";
+} from "./cells/column.ts";
 
 const ROLE_PREFIX = "node-role.kubernetes.io/";
 const ROLE_LABEL = "kubernetes.io/role";

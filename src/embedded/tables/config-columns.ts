@@ -7,15 +7,15 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
+  type Column,
   column,
   NAME_COLUMN,
   scalarText,
   textCell,
   wideColumn,
-} from "./cells/make-column.ts";
+} from "./cells/column.ts";
 
 /** Of kinds that hold settings and rights, by `Kind` or `Kind.group`. */
 export const CONFIG_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([

@@ -1,10 +1,8 @@
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../../core/object/json.ts";
-import { goJsonText } from "../schema/scalars/go-json-text.ts";
-import type { Column } from "./cells/column.ts";
-import { findByPath } from "./cells/find-by-path.ts";
+import { goJsonText } from "../schema/scalars/go-text.ts";
+import { ageCell, type Column, column, NAME_COLUMN } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
-import { ageCell, column, NAME_COLUMN } from "./cells/make-column.ts";
-import { parseJsonPath } from "./cells/parse-json-path.ts";
+import { findByPath, parseJsonPath } from "./cells/json-path.ts";
 
 const RFC_3339 = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[-+]\d\d:\d\d)$/;
 

@@ -1,7 +1,6 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
+import { type Column, column, NAME_COLUMN, wideColumn } from "./cells/column.ts";
 import { ageSince } from "./cells/human-duration.ts";
-import { column, NAME_COLUMN, wideColumn } from "./cells/make-column.ts";
 
 /** Of `kubectl get events`, in both groups: the names of some fields differ between them. */
 export const EVENT_COLUMNS: readonly Column[] = [

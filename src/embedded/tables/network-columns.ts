@@ -8,17 +8,17 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
-import { labelsText, selectorText } from "./cells/labels-text.ts";
 import {
   AGE_COLUMN,
+  type Column,
   column,
   NAME_COLUMN,
   scalarText,
   someOf,
   textCell,
   wideColumn,
-} from "./cells/make-column.ts";
+} from "./cells/column.ts";
+import { labelsText, selectorText } from "./cells/labels-text.ts";
 
 /** How many addresses, ports and hosts are shown. */
 const SHOWN_MAX = 3;

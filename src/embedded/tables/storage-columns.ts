@@ -6,16 +6,16 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
 import {
   AGE_COLUMN,
+  type Column,
   column,
   countColumn,
   NAME_COLUMN,
   scalarText,
   textCell,
   wideColumn,
-} from "./cells/make-column.ts";
+} from "./cells/column.ts";
 
 /** In the order in which they are shown. */
 const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[] = [

@@ -1,4 +1,5 @@
 import {
+  type Json,
   type JsonObject,
   listAt,
   numberAt,
@@ -6,11 +7,9 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import type { Column } from "./cells/column.ts";
-import { ageSince, humanDuration } from "./cells/human-duration.ts";
-import { labelsText, selectorText } from "./cells/labels-text.ts";
 import {
   AGE_COLUMN,
+  type Column,
   column,
   countCell,
   countColumn,
@@ -19,9 +18,9 @@ import {
   scalarText,
   textCell,
   wideColumn,
-} from "./cells/make-column.ts";
-import { metricsText } from "./cells/metrics-text.ts";
-import { containerColumns, containersCell } from "./container-columns.ts";
+} from "./cells/column.ts";
+import { ageSince, humanDuration } from "./cells/human-duration.ts";
+import { labelsText, selectorText } from "./cells/labels-text.ts";
 
 const POD_SPEC = ["spec", "template", "spec"];
 
@@ -208,4 +207,68 @@ function suspendCell(object: JsonObject): string {
 function lastScheduleCell(object: JsonObject, now: number): string {
   const last = textAt(object, "status", "lastScheduleTime");
   return last === undefined ? "<none>" : ageSince(last, now);
+}
+
+/** The columns `Containers` and `Images` of a kind whose pod spec lies at a path. */
+function containerColumns(...steps: readonly string[]): readonly Column[] {
+  return [
+    wideColumn("Containers", containersCell(steps, "name")),
+    wideColumn("Images", containersCell(steps, "image")),
+  ];
+}
+
+/** A field of all containers, joined by commas. */
+function containersCell(steps: readonly string[], field: "name" | "image"): Column["cell"] {
+  return (object) =>
+    listAt(object, ...steps, "containers")
+      .map((container) => textAt(container, field) ?? "")
+      .join(",");
+}
+
+const METRICS_MAX = 2;
+
+/** Field of a metric by its type. */
+const FIELDS: ReadonlyMap<string, string> = new Map([
+  ["External", "external"],
+  ["Pods", "pods"],
+  ["Object", "object"],
+  ["Resource", "resource"],
+  ["ContainerResource", "containerResource"],
+]);
+
+/** What a `HorizontalPodAutoscaler` measures and what it wants: `cpu: <unknown>/80%`. */
+function metricsText(autoscaler: JsonObject): string {
+  const wanted = listAt(autoscaler, "spec", "metrics");
+  if (wanted.length === 0) return "<none>";
+  const seen = listAt(autoscaler, "status", "currentMetrics");
+  const texts = wanted.map((metric, index) => metricText(metric, seen[index]));
+  const shown = texts.slice(0, METRICS_MAX).join(", ");
+  const more = texts.length - METRICS_MAX;
+  return more > 0 ? `${shown} + ${String(more)} more...` : shown;
+}
+
+function metricText(wanted: Json, seen: Json | undefined): string {
+  const type = textAt(wanted, "type") ?? "";
+  const field = FIELDS.get(type);
+  if (field === undefined) return "<unknown type>";
+  const target = objectAt(wanted, field, "target");
+  const current = objectAt(seen, field, "current");
+  const average = valueAt(target, "averageValue");
+  const isResource = type === "Resource" || type === "ContainerResource";
+  const name = isResource ? `${textAt(wanted, field, "name") ?? ""}: ` : "";
+  if (average !== undefined) {
+    const mark = type === "External" || type === "Object" ? " (avg)" : "";
+    return `${name}${valueText(current, "averageValue")}/${scalarText(average, "")}${mark}`;
+  }
+  if (isResource) return `${name}${percent(current, "<unknown>")}/${percent(target, "<auto>")}`;
+  return `${valueText(current, "value")}/${scalarText(valueAt(target, "value"), "")}`;
+}
+
+function valueText(current: JsonObject | undefined, field: string): string {
+  return scalarText(valueAt(current, field), "<unknown>");
+}
+
+function percent(value: JsonObject | undefined, otherwise: string): string {
+  const utilization = numberAt(value, "averageUtilization");
+  return utilization === undefined ? otherwise : `${String(utilization)}%`;
 }

@@ -9,7 +9,7 @@ import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../src/co
 import {
   type EmbeddedCluster,
   startEmbeddedCluster,
-} from "../../../src/embedded/start-embedded-cluster.ts";
+} from "../../../src/embedded/embedded-cluster.ts";
 import { askCluster, type RawRequest } from "../../support/embedded/ask-cluster.ts";
 import { watchLines } from "../../support/embedded/watch-lines.ts";
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt } from "../../../src/core/object/json.ts";
-import type { EmbeddedCluster } from "../../../src/embedded/start-embedded-cluster.ts";
+import type { EmbeddedCluster } from "../../../src/embedded/embedded-cluster.ts";
 import { askCluster } from "../../support/embedded/ask-cluster.ts";
 import { startBareEmbedded } from "../../support/embedded/start-bare-embedded.ts";
 import { watchLines } from "../../support/embedded/watch-lines.ts";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import {
   type EmbeddedCluster,
   startEmbeddedCluster,
-} from "../../../src/embedded/start-embedded-cluster.ts";
+} from "../../../src/embedded/embedded-cluster.ts";
 import { askCluster } from "../../support/embedded/ask-cluster.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";

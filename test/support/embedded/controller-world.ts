@@ -1,22 +1,22 @@
 import { type JsonObject, listAt, textAt } from "../../../src/core/object/json.ts";
 import { idOf, isTerminating, labelOf } from "../../../src/core/object/live-object.ts";
-import { isReady } from "../../../src/embedded/controllers/pods/pod-facts.ts";
-import {
-  executeWrite,
-  type ObjectWrite,
-} from "../../../src/embedded/controllers/runtime/execute-write.ts";
-import type { Pace } from "../../../src/embedded/controllers/runtime/pace.ts";
-import { resourceOf } from "../../../src/embedded/controllers/runtime/resource-of.ts";
 import {
   type ControllerOptions,
   startControllers,
-} from "../../../src/embedded/controllers/start-controllers.ts";
+} from "../../../src/embedded/controllers/controller-manager.ts";
+import { isReady } from "../../../src/embedded/controllers/pods/pod-facts.ts";
+import type { Pace } from "../../../src/embedded/controllers/runtime/pace.ts";
+import {
+  executeWrite,
+  type ObjectWrite,
+  resourceOf,
+} from "../../../src/embedded/controllers/runtime/write-executor.ts";
+import { openCatalogue } from "../../../src/embedded/kinds/catalogue.ts";
 import { PODS } from "../../../src/embedded/kinds/model/collections.ts";
 import type { World } from "../../../src/embedded/kinds/model/resource.ts";
-import { openCatalogue } from "../../../src/embedded/kinds/open-catalogue.ts";
-import { answerCall } from "../../../src/embedded/requests/answer-call.ts";
+import { answerCall } from "../../../src/embedded/requests/dispatch.ts";
+import { openStore } from "../../../src/embedded/store/memory-store.ts";
 import type { Change, Collection, ObjectStore } from "../../../src/embedded/store/object-store.ts";
-import { openStore } from "../../../src/embedded/store/open-store.ts";
 import { type FakeTimers, fakeTimers } from "../time/fake-timers.ts";
 
 /** A cluster in memory with its controllers, whose time passes only when a test says so. */

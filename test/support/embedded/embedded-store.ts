@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
+import { openStore, type StoreOptions } from "../../../src/embedded/store/memory-store.ts";
 import type { Change, ObjectStore, Place } from "../../../src/embedded/store/object-store.ts";
-import { openStore, type StoreOptions } from "../../../src/embedded/store/open-store.ts";
 
 export const CONFIG_MAPS = { group: "", plural: "configmaps" };
 

@@ -1,6 +1,6 @@
 import { get } from "node:https";
 import { isJsonObject, objectAt, textAt } from "../../../src/core/object/json.ts";
-import type { ClusterAddress } from "../../../src/embedded/api/credentials/write-kubeconfig.ts";
+import type { ClusterAddress } from "../../../src/embedded/api/credentials/kubeconfig.ts";
 
 /** A watch that runs. */
 export interface WatchedLines {

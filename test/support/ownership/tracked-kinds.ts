@@ -8,10 +8,10 @@ import {
 import { type FieldSet, pathsOf } from "../../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../../src/core/ownership/fields/fields-v1.ts";
 import type { TrackedResource } from "../../../src/embedded/ownership/tracked-resource.ts";
-import { fieldPathText } from "../../../src/embedded/ownership/values/field-path-text.ts";
+import { fieldPathText } from "../../../src/embedded/ownership/values/field-path.ts";
 import { schemaOfCrd } from "../../../src/embedded/schema/crd-schema.ts";
 import { loadKubernetesTypes } from "../../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../src/embedded/schema/make-schema.ts";
+import { makeSchema } from "../../../src/embedded/schema/schema.ts";
 
 /** A built-in kind as ownership sees it. */
 export function builtInKind(

@@ -1,5 +1,5 @@
 import { isJsonObject, type JsonObject, objectAt } from "../../../src/core/object/json.ts";
-import { mergePatch } from "../../../src/embedded/requests/patch/merge-patch.ts";
+import { mergePatch } from "../../../src/embedded/requests/patch/patch-formats.ts";
 import type { Dice } from "../../simulation/dice.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 import type { DrawnObject } from "./drawn-kinds.ts";

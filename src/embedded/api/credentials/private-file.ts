@@ -1,7 +1,6 @@
 import { readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { noFile, notWritable } from "../../store/not-writable.ts";
-import { type FoundFile, readRegularFile } from "../../store/read-regular-file.ts";
+import { type FoundFile, noFile, notWritable, readRegularFile } from "../../store/file-access.ts";
 
 /** Only the owner reads and writes it. */
 const MODE = 0o600;

@@ -1,19 +1,17 @@
 import type { ServerResponse } from "node:http";
-import type { JsonObject } from "../../../core/object/json.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
 import { StatusError, statusOf } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
-import { futureVersion } from "../../requests/call/check-age.ts";
+import { futureVersion } from "../../requests/call/resource-version.ts";
 import type { Change } from "../../store/object-store.ts";
 import type { Outlet } from "../http/outlet.ts";
-import { endsWatch } from "./ends-watch.ts";
-import type { WatchOptions } from "./read-watch-options.ts";
-import type { ToldLines } from "./told-lines.ts";
-import { eventOf, type WatchEvent, type Watched } from "./watch-events.ts";
+import { eventOf, type ToldLines, type WatchEvent, type Watched } from "./watch-events.ts";
+import type { WatchOptions } from "./watch-options.ts";
 
 /** A watch on its way to one client. */
-export interface WatchRequest extends Watched {
+interface WatchRequest extends Watched {
   readonly resource: Resource;
   readonly options: WatchOptions;
   /** Brings an object into the form the client asked for; `undefined`, which ends the watch, when it has none. `isFirst`: of the stream. */
@@ -234,4 +232,16 @@ function tooOld(asked: number, oldest: number): StatusError {
     reason: "Expired",
     message: `too old resource version: ${asked} (${oldest})`,
   });
+}
+
+/**
+ * Whether a change of a definition ends the watches of a resource: it is gone or served in another way. Clients then look
+ * again what there is.
+ */
+export function endsWatch(change: Change, { isCustom, group, plural }: Resource): boolean {
+  if (!isCustom || change.place.name !== `${plural}.${group}`) return false;
+  const { kind, object, before } = change;
+  if (kind === "deleted" || before === undefined) return true;
+  const steps = [["spec"], ["status", "acceptedNames"]];
+  return steps.some((path) => !isJsonEqual(objectAt(before, ...path), objectAt(object, ...path)));
 }

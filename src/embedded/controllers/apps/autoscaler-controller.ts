@@ -18,8 +18,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import type { Write } from "../runtime/write.ts";
-import { definedOnly, orNone, tell, writeStatus } from "../runtime/writes.ts";
+import { definedOnly, orNone, tell, type Write, writeStatus } from "../runtime/writes.ts";
 
 /**
  * Holds the targets of HorizontalPodAutoscalers within their bounds. There are no metrics here, and they say so.

@@ -1,4 +1,11 @@
-import { type JsonObject, numberAt, textAt, valueAt } from "../../../core/object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../core/object/json.ts";
 import {
   annotationOf,
   idOf,
@@ -10,22 +17,29 @@ import {
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
 import { DAEMON_SETS, isOf, NODES } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/claim-objects.ts";
-import { deletePod } from "../pods/delete-pod.ts";
-import { matchesNode } from "../pods/find-node.ts";
+import { claimObjects } from "../pods/adoption.ts";
+import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
 import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
 import { hashOf, readHistory, trimHistory } from "../pods/revision-history.ts";
+import { matchesNode, NODE_TERMS } from "../pods/scheduler.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
+  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { generatedName } from "../runtime/generated-name.ts";
 import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, definedOnly, orNone, remove, tell, warn, writeStatus } from "../runtime/writes.ts";
-import { daemonPod, nodeOfDaemonPod } from "./daemon-pod.ts";
+import {
+  create,
+  definedOnly,
+  orNone,
+  remove,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
 import { portionOf } from "./deployment-spec.ts";
 
 const HASH = "controller-revision-hash";
@@ -173,4 +187,58 @@ function statusOf(facts: DaemonSetFacts): JsonObject {
     numberUnavailable: orNone(nodes.length - available),
     collisionCount: numberAt(set, "status", "collisionCount"),
   });
+}
+
+/** Troubles of a node that a daemon's pod puts up with. */
+const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
+  ["node.kubernetes.io/not-ready", "NoExecute"],
+  ["node.kubernetes.io/unreachable", "NoExecute"],
+  ["node.kubernetes.io/disk-pressure", "NoSchedule"],
+  ["node.kubernetes.io/memory-pressure", "NoSchedule"],
+  ["node.kubernetes.io/pid-pressure", "NoSchedule"],
+  ["node.kubernetes.io/unschedulable", "NoSchedule"],
+];
+
+/** The pod of a DaemonSet for one node, which it asks the scheduler for by name. */
+function daemonPod(
+  set: JsonObject,
+  { name, node, hash }: { readonly name: string; readonly node: string; readonly hash: string },
+): JsonObject {
+  const generation = annotationOf(set, "deprecated.daemonset.template.generation");
+  const pod = podFromTemplate(set, podTemplateOf(set) ?? {}, {
+    name,
+    generateName: `${idOf(set).name}-`,
+    labels: {
+      "controller-revision-hash": hash,
+      "pod-template-generation": generation ?? `${numberAt(set, "metadata", "generation") ?? 1}`,
+    },
+  });
+  const spec = objectAt(pod, "spec") ?? {};
+  const affinity = objectAt(spec, "affinity") ?? {};
+  const matchFields = [{ key: "metadata.name", operator: "In", values: [node] }];
+  return {
+    ...pod,
+    spec: {
+      ...spec,
+      affinity: {
+        ...affinity,
+        nodeAffinity: {
+          ...objectAt(affinity, "nodeAffinity"),
+          requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] },
+        },
+      },
+      tolerations: [
+        ...listAt(spec, "tolerations"),
+        ...TOLERATED.map(([key, effect]) => ({ key, operator: "Exists", effect })),
+      ],
+    },
+  };
+}
+
+/** The node that a daemon's pod is for, also before it is scheduled. */
+function nodeOfDaemonPod(pod: JsonObject): string {
+  const bound = textAt(pod, "spec", "nodeName");
+  if (bound !== undefined) return bound;
+  const terms = listAt(pod, ...NODE_TERMS);
+  return textAt(terms[0], "matchFields", 0, "values", 0) ?? "";
 }

@@ -3,8 +3,7 @@ import { idOf } from "../../../core/object/live-object.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { conditionsOf, findCondition, keepTransition } from "../runtime/conditions.ts";
 import { definedOnly, orNone } from "../runtime/writes.ts";
-import type { ReplicaSets } from "./deployment-revisions.ts";
-import { countIn, replicasOf, sum } from "./deployment-scaling.ts";
+import { countIn, type ReplicaSets, replicasOf, sum } from "./deployment-replica-sets.ts";
 import type { DeploymentSpec } from "./deployment-spec.ts";
 
 /** A Deployment as its controller looks at it. */

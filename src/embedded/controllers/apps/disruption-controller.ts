@@ -16,7 +16,7 @@ import {
   REPLICA_SETS,
   STATEFUL_SETS,
 } from "../../kinds/model/collections.ts";
-import { isSelected } from "../../kinds/syntax/is-selected.ts";
+import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import { isFinished, isReady } from "../pods/pod-facts.ts";
 import { conditionsOf, setCondition } from "../runtime/conditions.ts";

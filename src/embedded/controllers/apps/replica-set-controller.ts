@@ -1,24 +1,30 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { annotationOf, idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/claim-objects.ts";
-import { hasLabels, isActive, isAvailable, isReady, untilAvailable } from "../pods/pod-facts.ts";
-import { podFromTemplate } from "../pods/pod-from-template.ts";
-import { inScaleDownOrder } from "../pods/scale-down-order.ts";
+import { claimObjects } from "../pods/adoption.ts";
+import { podFromTemplate } from "../pods/pod-control.ts";
+import {
+  hasLabels,
+  isActive,
+  isAvailable,
+  isReady,
+  nodeOf,
+  restartsOf,
+  untilAvailable,
+} from "../pods/pod-facts.ts";
 import { conditionsOf, findCondition, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
+  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { generatedName } from "../runtime/generated-name.ts";
 import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, orNone, remove, tell, warn, writeStatus } from "../runtime/writes.ts";
+import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 /** So many pods are made or deleted at once; the next ones follow when these are there. */
 const BURST = 50;
@@ -133,4 +139,51 @@ function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): r
     warn(set, "FailedCreate", `Error creating: ${refusal.message}`),
     ...writeStatus(set, { ...statusOf(set, podsOf(set, view), view.now), conditions }),
   ];
+}
+
+const PHASE_RANK: ReadonlyMap<string, number> = new Map([
+  ["Pending", 0],
+  ["Unknown", 1],
+  ["Running", 2],
+]);
+
+/**
+ * Pods in the order in which they are given up: unscheduled, pending and not ready ones first, then cheap ones, then
+ * those that are ready for the shortest time, restarted most, created last.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/#scaling-a-replicaset
+ */
+export function inScaleDownOrder(pods: readonly JsonObject[]): readonly JsonObject[] {
+  return pods.toSorted((a, b) => {
+    const ranksB = ranksOf(b);
+    const found = ranksOf(a)
+      .map((rank, index) => rank - (ranksB[index] ?? 0))
+      .find((difference) => difference !== 0);
+    return found ?? newerFirst(createdAt(a), createdAt(b));
+  });
+}
+
+/** Lower goes first, the first difference decides. */
+function ranksOf(pod: JsonObject): readonly number[] {
+  return [
+    nodeOf(pod) === "" ? 0 : 1,
+    PHASE_RANK.get(textAt(pod, "status", "phase") ?? "") ?? 0,
+    isReady(pod) ? 1 : 0,
+    Number(annotationOf(pod, "controller.kubernetes.io/pod-deletion-cost") ?? 0) || 0,
+    -(Date.parse(readySince(pod)) || 0),
+    -restartsOf(pod),
+  ];
+}
+
+function readySince(pod: JsonObject): string {
+  if (!isReady(pod)) return "";
+  return textAt(findCondition(conditionsOf(pod), "Ready"), "lastTransitionTime") ?? "";
+}
+
+function createdAt(pod: JsonObject): string {
+  return textAt(pod, "metadata", "creationTimestamp") ?? "";
+}
+
+function newerFirst(a: string, b: string): number {
+  if (a === b) return 0;
+  return a > b ? -1 : 1;
 }

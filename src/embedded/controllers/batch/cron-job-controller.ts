@@ -10,8 +10,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { controlledBy, isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, definedOnly, remove, tell, writeStatus } from "../runtime/writes.ts";
+import { create, definedOnly, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import { type CronSchedule, parseCronSchedule } from "./cron-schedule.ts";
 import { isJobFinished } from "./job-facts.ts";
 

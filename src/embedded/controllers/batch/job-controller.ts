@@ -8,27 +8,37 @@ import {
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
-import { deletePod } from "../pods/delete-pod.ts";
-import { podFromTemplate } from "../pods/pod-from-template.ts";
+import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
 import { conditionsOf, findCondition, isTrue, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
+  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { generatedName } from "../runtime/generated-name.ts";
 import { controllerOf, selfOrController } from "../runtime/owner-reference.ts";
 import { backOffAfter, type Pace } from "../runtime/pace.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, mergePatch, remove, tell, warn, writeStatus } from "../runtime/writes.ts";
-import { countPods, type JobCounts } from "./job-counts.ts";
-import { deadlineOf, endingConditions, type JobEnding, jobEnding } from "./job-ending.ts";
 import {
+  create,
+  mergePatch,
+  remove,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
+import {
+  countPods,
+  deadlineOf,
+  endingConditions,
   failuresOf,
   isJobFinished,
   isTracked,
+  type JobCounts,
+  type JobEnding,
   type JobFacts,
+  jobEnding,
   jobFacts,
   phaseOf,
   successesOf,

@@ -7,11 +7,12 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
-import { timeOf } from "../../base/time-text.ts";
-import { isActive, isReady, restartsOf } from "../pods/pod-facts.ts";
+import { timeOf, timeText } from "../../base/time-text.ts";
+import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-facts.ts";
 import { isTrue } from "../runtime/conditions.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { isControlledBy } from "../runtime/owner-reference.ts";
+import { definedOnly, orNone } from "../runtime/writes.ts";
 
 /** Keeps a finished pod until its Job has counted it. */
 export const TRACKING = "batch.kubernetes.io/job-tracking";
@@ -67,12 +68,12 @@ export function isTracked(pod: JsonObject): boolean {
 }
 
 /** How many pods of the Job are being deleted and not over yet. */
-export function countTerminating({ pods }: JobFacts): number {
+function countTerminating({ pods }: JobFacts): number {
   return pods.filter((pod) => isTerminating(pod) && !["Succeeded", "Failed"].includes(phaseOf(pod)))
     .length;
 }
 
-export function countReady({ active }: JobFacts): number {
+function countReady({ active }: JobFacts): number {
   return active.filter(isReady).length;
 }
 
@@ -88,4 +89,125 @@ export function successesOf({ succeeded, uncounted }: JobFacts): number {
 
 export function phaseOf(pod: JsonObject): string {
   return textAt(pod, "status", "phase") ?? "";
+}
+
+/** The part of a Job's status that counts pods, so that each finished pod counts once, whatever happens in between. */
+export interface JobCounts {
+  readonly status: JsonObject;
+  /** Pods that are noted now and need not be kept any more. */
+  readonly noted: readonly JsonObject[];
+  readonly uncounted: number;
+}
+
+/**
+ * First the uid of a finished pod is noted, then the pod is let go, then it moves into the counts.
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-tracking-with-finalizers
+ */
+export function countPods(facts: JobFacts): JobCounts {
+  const { job, pods, uncounted, now } = facts;
+  const kept = new Set(pods.filter(isTracked).map(uidOf));
+  const succeeded = sortOut(uncounted.succeeded, kept, finishedUids(facts, "Succeeded"));
+  const failed = sortOut(uncounted.failed, kept, finishedUids(facts, "Failed"));
+  const noted = new Set([...succeeded.waiting, ...failed.waiting]);
+  return {
+    status: definedOnly({
+      startTime:
+        textAt(job, "status", "startTime") ?? (facts.isSuspended ? undefined : timeText(now)),
+      active: orNone(facts.active.length),
+      ready: countReady(facts),
+      terminating: countTerminating(facts),
+      succeeded: orNone(facts.succeeded + succeeded.moved),
+      failed: orNone(facts.failed + failed.moved),
+      uncountedTerminatedPods: definedOnly({
+        succeeded: someOrNone(succeeded.waiting),
+        failed: someOrNone(failed.waiting),
+      }),
+      completionTime: textAt(job, "status", "completionTime"),
+    }),
+    noted: pods.filter((pod) => isTracked(pod) && noted.has(uidOf(pod))),
+    uncounted: noted.size,
+  };
+}
+
+function finishedUids({ pods }: JobFacts, phase: string): readonly string[] {
+  return pods
+    .filter((pod) => isTracked(pod) && isFinished(pod) && phaseOf(pod) === phase)
+    .map(uidOf);
+}
+
+function sortOut(
+  noted: readonly string[],
+  kept: ReadonlySet<string>,
+  finished: readonly string[],
+): { readonly waiting: readonly string[]; readonly moved: number } {
+  const waiting = noted.filter((uid) => kept.has(uid));
+  const fresh = finished.filter((uid) => !noted.includes(uid));
+  return { waiting: [...waiting, ...fresh], moved: noted.length - waiting.length };
+}
+
+function someOrNone(uids: readonly string[]): readonly string[] | undefined {
+  return uids.length === 0 ? undefined : uids;
+}
+
+/** How a Job ends. */
+export interface JobEnding {
+  readonly isComplete: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Whether a Job is through, and how. @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-termination-and-cleanup */
+export function jobEnding(facts: JobFacts): JobEnding | undefined {
+  if (failuresOf(facts) > facts.backoffLimit) {
+    return {
+      isComplete: false,
+      reason: "BackoffLimitExceeded",
+      message: "Job has reached the specified backoff limit",
+    };
+  }
+  const deadline = deadlineOf(facts);
+  if (deadline !== undefined && !facts.isSuspended && deadline <= facts.now) {
+    return {
+      isComplete: false,
+      reason: "DeadlineExceeded",
+      message: "Job was active longer than specified deadline",
+    };
+  }
+  return isThrough(facts)
+    ? {
+        isComplete: true,
+        reason: "CompletionsReached",
+        message: "Reached expected number of succeeded pods",
+      }
+    : undefined;
+}
+
+/** Epoch milliseconds. */
+export function deadlineOf({ job, startedAt }: JobFacts): number | undefined {
+  const seconds = numberAt(job, "spec", "activeDeadlineSeconds");
+  return seconds === undefined || startedAt === undefined ? undefined : startedAt + seconds * 1000;
+}
+
+/** What the Job says at its end: first that it is decided, and, when no pod is left, that it is over. */
+export function endingConditions(
+  { isComplete, reason, message }: JobEnding,
+  { now, isOver }: { readonly now: number; readonly isOver: boolean },
+): readonly JsonObject[] {
+  const decided = isComplete ? "SuccessCriteriaMet" : "FailureTarget";
+  const over = isComplete ? "Complete" : "Failed";
+  return (isOver ? [decided, over] : [decided]).map((type) => ({
+    type,
+    status: "True",
+    lastProbeTime: timeText(now),
+    lastTransitionTime: timeText(now),
+    reason,
+    message,
+  }));
+}
+
+function isThrough(facts: JobFacts): boolean {
+  const { completions, active } = facts;
+  const successes = successesOf(facts);
+  if (completions === undefined) return successes > 0 && active.length === 0;
+  return successes >= completions;
 }

@@ -15,8 +15,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { ownersOf } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { mergePatch, remove, warn } from "../runtime/writes.ts";
+import { mergePatch, remove, type Write, warn } from "../runtime/writes.ts";
 
 const FOREGROUND = "foregroundDeletion";
 const ORPHAN = "orphan";

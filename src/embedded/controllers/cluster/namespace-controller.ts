@@ -1,17 +1,17 @@
 import { type JsonObject, listAt, objectAt } from "../../../core/object/json.ts";
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
+import { timeText } from "../../base/time-text.ts";
 import { CONFIG_MAPS, isOf, NAMESPACES, SERVICE_ACCOUNTS } from "../../kinds/model/collections.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Place } from "../../store/object-store.ts";
+import { conditionsOf, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, remove, writeStatus } from "../runtime/writes.ts";
-import { contentConditions, type Remaining } from "./namespace-conditions.ts";
-import { oncePerCollection } from "./once-per-collection.ts";
+import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
 const ROOT_CA = "kube-root-ca.crt";
 /** So many objects are deleted at once; their deletion brings the next look. */
@@ -103,4 +103,109 @@ function contentOf(namespace: string, view: ClusterView): readonly Remaining[] {
       objects: view.list({ group, plural }, namespace),
     }))
     .filter(({ objects }) => objects.length > 0);
+}
+
+/** The kinds that are served, each in one of its versions, in the order in which they were. */
+function oncePerCollection(resources: readonly Resource[]): readonly Resource[] {
+  const first = new Map<string, Resource>();
+  for (const each of resources) {
+    const key = `${each.group}/${each.plural}`;
+    if (!first.has(key)) first.set(key, each);
+  }
+  return [...first.values()];
+}
+
+/** The objects of one kind that are still in a namespace. */
+interface Remaining {
+  readonly group: string;
+  readonly plural: string;
+  readonly objects: readonly JsonObject[];
+}
+
+/** What a namespace that is being deleted says about what it still holds. */
+function contentConditions(
+  namespace: JsonObject,
+  remaining: readonly Remaining[],
+  now: number,
+): readonly JsonObject[] {
+  return [
+    FINE.discovery,
+    FINE.versions,
+    FINE.deletion,
+    remaining.length === 0 ? FINE.content : someRemain(remaining),
+    finalizerCondition(remaining),
+  ].reduce<readonly JsonObject[]>(
+    (sofar, { type, status, reason, message }) =>
+      setCondition(sofar, {
+        type,
+        status,
+        lastTransitionTime: timeText(now),
+        reason,
+        message,
+      }),
+    conditionsOf(namespace),
+  );
+}
+
+interface Finding {
+  readonly type: string;
+  readonly status: "True" | "False";
+  readonly reason: string;
+  readonly message: string;
+}
+
+const FINE = {
+  discovery: fine("NamespaceDeletionDiscoveryFailure", {
+    reason: "ResourcesDiscovered",
+    message: "All resources successfully discovered",
+  }),
+  versions: fine("NamespaceDeletionGroupVersionParsingFailure", {
+    reason: "ParsedGroupVersions",
+    message: "All legacy kube types successfully parsed",
+  }),
+  deletion: fine("NamespaceDeletionContentFailure", {
+    reason: "ContentDeleted",
+    message: "All content successfully deleted, may be waiting on finalization",
+  }),
+  content: fine("NamespaceContentRemaining", {
+    reason: "ContentRemoved",
+    message: "All content successfully removed",
+  }),
+  finalizers: fine("NamespaceFinalizersRemaining", {
+    reason: "ContentHasNoFinalizers",
+    message: "All content-preserving finalizers finished",
+  }),
+};
+
+function fine(type: string, text: { readonly reason: string; readonly message: string }): Finding {
+  return { type, status: "False", ...text };
+}
+
+function someRemain(remaining: readonly Remaining[]): Finding {
+  const counts = remaining
+    .map((each) => `${each.plural}.${each.group} has ${each.objects.length} resource instances`)
+    .toSorted();
+  return {
+    type: "NamespaceContentRemaining",
+    status: "True",
+    reason: "SomeResourcesRemain",
+    message: `Some resources are remaining: ${counts.join(", ")}`,
+  };
+}
+
+function finalizerCondition(remaining: readonly Remaining[]): Finding {
+  const counts = new Map<string, number>();
+  for (const object of remaining.flatMap((each) => each.objects)) {
+    for (const finalizer of listAt(object, "metadata", "finalizers")) {
+      if (typeof finalizer === "string") counts.set(finalizer, (counts.get(finalizer) ?? 0) + 1);
+    }
+  }
+  if (counts.size === 0) return FINE.finalizers;
+  const texts = [...counts].map(([name, count]) => `${name} in ${count} resource instances`);
+  return {
+    type: "NamespaceFinalizersRemaining",
+    status: "True",
+    reason: "SomeFinalizersRemain",
+    message: `Some content in the namespace has finalizers remaining: ${texts.toSorted().join(", ")}`,
+  };
 }

@@ -11,7 +11,6 @@ import { isOf, NODES } from "../../kinds/model/collections.ts";
 import { conditionsOf, isTrue } from "../runtime/conditions.ts";
 import { type Controller, SETTLED } from "../runtime/controller.ts";
 import { mergePatch, writeStatus } from "../runtime/writes.ts";
-import { nodeStatus } from "./node-status.ts";
 
 const NOT_READY = "node.kubernetes.io/not-ready";
 const UNSCHEDULABLE = "node.kubernetes.io/unschedulable";
@@ -61,4 +60,53 @@ function taintsFor(node: JsonObject, time: string): readonly Json[] {
   const isMarked = kept.some((each) => textAt(each, "key") === UNSCHEDULABLE);
   if (!isCordoned || isMarked) return kept;
   return [...kept, { key: UNSCHEDULABLE, effect: "NoSchedule", timeAdded: time }];
+}
+
+const HEALTHY: readonly (readonly [type: string, reason: string, message: string])[] = [
+  ["MemoryPressure", "KubeletHasSufficientMemory", "kubelet has sufficient memory available"],
+  ["DiskPressure", "KubeletHasNoDiskPressure", "kubelet has no disk pressure"],
+  ["PIDPressure", "KubeletHasSufficientPID", "kubelet has sufficient PID available"],
+];
+
+/** The status of a healthy node. */
+function nodeStatus(name: string, time: string): JsonObject {
+  const times = { lastHeartbeatTime: time, lastTransitionTime: time };
+  const capacity = { cpu: "64", memory: "256Gi", "ephemeral-storage": "1Ti", pods: "2k" };
+  return {
+    addresses: [
+      { type: "InternalIP", address: "192.0.2.10" },
+      { type: "Hostname", address: name },
+    ],
+    allocatable: capacity,
+    capacity,
+    conditions: [
+      ...HEALTHY.map(([type, reason, message]) => ({
+        type,
+        status: "False",
+        reason,
+        message,
+        ...times,
+      })),
+      {
+        type: "Ready",
+        status: "True",
+        reason: "KubeletReady",
+        message: "the pods of this node are only played",
+        ...times,
+      },
+    ],
+    daemonEndpoints: { kubeletEndpoint: { Port: 10_250 } },
+    nodeInfo: {
+      architecture: "amd64",
+      bootID: "",
+      containerRuntimeVersion: "containerd://2.0.0",
+      kernelVersion: "",
+      kubeProxyVersion: "",
+      kubeletVersion: "v1.34.4",
+      machineID: "",
+      operatingSystem: "linux",
+      osImage: "Lockstep embedded cluster",
+      systemUUID: "",
+    },
+  };
 }

@@ -9,24 +9,31 @@ import {
 import { idOf, isTerminating, labelOf, uidOf } from "../../../core/object/live-object.ts";
 import { DEPLOYMENTS, isOf, PODS, SERVICES, STATEFUL_SETS } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { hasLabels } from "../pods/pod-facts.ts";
+import { hasLabels, isReady } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { selfOrController } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, mergePatch, remove, tell, writeStatus } from "../runtime/writes.ts";
-import { elasticServices, elasticWorkload } from "./elastic-objects.ts";
+import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import {
+  create,
+  definedOnly,
+  mergePatch,
+  remove,
+  tell,
+  type Write,
+  writeStatus,
+} from "../runtime/writes.ts";
 import {
   ELASTIC_PRODUCTS,
   type ElasticProduct,
+  type ElasticSet,
+  elasticImage,
   elasticLabels,
   elasticSetsOf,
 } from "./elastic-products.ts";
-import { associationOf, elasticStatus } from "./elastic-status.ts";
 
 /** A small stand-in for Elastic's operator: one controller for each of its kinds that it knows. */
 export function elasticOperator(): readonly Controller[] {
@@ -127,4 +134,166 @@ function imageOf(workload: JsonObject): string {
 function named(object: JsonObject): Pick<Place, "namespace" | "name"> {
   const { namespace, name } = idOf(object);
   return { namespace, name };
+}
+
+/** The workload that runs one set of pods. */
+function elasticWorkload(object: JsonObject, product: ElasticProduct, set: ElasticSet): JsonObject {
+  const labels = {
+    ...elasticLabels(object, product),
+    ...(product.workload === "StatefulSet"
+      ? { [`${product.group}/statefulset-name`]: set.name }
+      : {}),
+  };
+  const version = textAt(object, "spec", "version") ?? "";
+  const container = {
+    name: product.type,
+    image: elasticImage(object, product),
+    ports: [{ name: "https", containerPort: product.port }],
+  };
+  return {
+    apiVersion: "apps/v1",
+    kind: product.workload,
+    metadata: {
+      name: set.name,
+      namespace: idOf(object).namespace,
+      labels,
+      ownerReferences: [controlledBy(object)],
+    },
+    spec: {
+      replicas: set.count,
+      ...(product.workload === "StatefulSet"
+        ? { serviceName: set.name, podManagementPolicy: "Parallel" }
+        : {}),
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels: { ...labels, [`${product.group}/version`]: version } },
+        spec: { containers: [container] },
+      },
+    },
+  };
+}
+
+/** The Services by which the pods are reached. */
+function elasticServices(
+  object: JsonObject,
+  product: ElasticProduct,
+  sets: readonly ElasticSet[],
+): readonly JsonObject[] {
+  const { namespace, name } = idOf(object);
+  const selector = elasticLabels(object, product);
+  const headless = product.workload === "StatefulSet" ? sets : [];
+  const wanted = [
+    { name: `${name}-${product.suffix}-http`, spec: { selector } },
+    ...headless.map((set) => ({
+      name: set.name,
+      spec: {
+        clusterIP: "None",
+        selector: { ...selector, [`${product.group}/statefulset-name`]: set.name },
+      },
+    })),
+  ];
+  return wanted.map((each) => ({
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: {
+      name: each.name,
+      namespace,
+      labels: selector,
+      ownerReferences: [controlledBy(object)],
+    },
+    spec: { ...each.spec, ports: [{ name: "https", port: product.port }] },
+  }));
+}
+
+/** Whether the Elasticsearch that an object refers to can be used; `undefined` when it refers to none. */
+type Association = "Pending" | "Established" | undefined;
+
+/** What is there of an object of the operator. */
+interface ElasticFacts {
+  readonly object: JsonObject;
+  readonly product: ElasticProduct;
+  readonly sets: readonly ElasticSet[];
+  /** Of each set; `undefined` when it is not there. */
+  readonly workloads: readonly (JsonObject | undefined)[];
+  /** All that run, those that are ending included. */
+  readonly pods: readonly JsonObject[];
+  readonly association: Association;
+}
+
+/** Established once the Elasticsearch has been rolled out for the first time. */
+function associationOf(object: JsonObject, view: ClusterView): Association {
+  const name = textAt(object, "spec", "elasticsearchRef", "name");
+  if (name === undefined || name === "") return undefined;
+  const elasticsearch = view.get({
+    group: "elasticsearch.k8s.elastic.co",
+    plural: "elasticsearches",
+    namespace: textAt(object, "spec", "elasticsearchRef", "namespace") ?? idOf(object).namespace,
+    name,
+  });
+  return textAt(elasticsearch, "status", "version") === undefined ? "Pending" : "Established";
+}
+
+/**
+ * The status that the operator writes. `version` is the lowest one that runs, and moves only when the rollout is through.
+ * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
+ */
+function elasticStatus(facts: ElasticFacts): JsonObject {
+  const { object, product, sets, pods, association } = facts;
+  const wanted = sets.reduce((sum, set) => sum + set.count, 0);
+  const ready = pods.filter(isReady).length;
+  const isDone = isRolledOut(facts, wanted);
+  const isCluster = product.workload === "StatefulSet";
+  const version = isDone ? lowestVersion(pods, product) : undefined;
+  return definedOnly({
+    ...objectAt(object, "status"),
+    availableNodes: Math.min(ready, wanted),
+    count: isCluster ? undefined : pods.length,
+    health: healthOf({ ready, wanted, isCluster }),
+    phase: isCluster ? phaseOf(isDone) : undefined,
+    version: version ?? textAt(object, "status", "version"),
+    elasticsearchAssociationStatus: association,
+    associationStatus: product.type === "kibana" ? association : undefined,
+    selector: isCluster ? undefined : `${product.nameLabel}=${idOf(object).name}`,
+    observedGeneration: numberAt(object, "metadata", "generation"),
+  });
+}
+
+function phaseOf(isDone: boolean): string {
+  return isDone ? "Ready" : "ApplyingChanges";
+}
+
+function healthOf({
+  ready,
+  wanted,
+  isCluster,
+}: {
+  readonly ready: number;
+  readonly wanted: number;
+  readonly isCluster: boolean;
+}): string {
+  if (ready === 0) return "red";
+  return ready >= wanted || !isCluster ? "green" : "yellow";
+}
+
+/** Every pod is there, ready and of the declared version, and none of another one is left. */
+function isRolledOut({ object, product, workloads, pods }: ElasticFacts, wanted: number): boolean {
+  const version = textAt(object, "spec", "version");
+  return (
+    pods.length === wanted &&
+    pods.every((pod) => isReady(pod) && versionOf(pod, product) === version) &&
+    workloads.every(
+      (each) =>
+        numberAt(each, "status", "observedGeneration") === numberAt(each, "metadata", "generation"),
+    )
+  );
+}
+
+function versionOf(pod: JsonObject, product: ElasticProduct): string | undefined {
+  return labelOf(pod, `${product.group}/version`);
+}
+
+function lowestVersion(pods: readonly JsonObject[], product: ElasticProduct): string | undefined {
+  return pods
+    .flatMap((pod) => versionOf(pod, product) ?? [])
+    .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }))[0];
 }

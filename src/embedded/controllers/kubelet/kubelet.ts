@@ -11,14 +11,10 @@ import {
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import { tell, writeStatus } from "../runtime/writes.ts";
-import { waiting } from "./container-status.ts";
-import { imageVerdict } from "./image-verdict.ts";
-import type { KubeletDesk } from "./kubelet-desk.ts";
-import { openPodClocks } from "./pod-clock.ts";
-import { containersOf, podStatus } from "./pod-status.ts";
-import { keepRunning } from "./run-pod.ts";
-import { isStarted, startPod } from "./start-pod.ts";
-import { stopPod } from "./stop-pod.ts";
+import { imageVerdict } from "./container-start.ts";
+import { type KubeletDesk, openPodClocks } from "./kubelet-state.ts";
+import { isStarted, keepRunning, startPod, stopPod } from "./pod-lifecycle.ts";
+import { containersOf, podStatus, waiting } from "./pod-status.ts";
 
 /**
  * Plays the pods of all nodes: they start one after another, run, and stop.

@@ -1,20 +1,29 @@
-import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../core/object/json.ts";
 import { idOf, isTerminating, labelOf, uidOf } from "../../../core/object/live-object.ts";
+import { timeText } from "../../base/time-text.ts";
 import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
+import { isHeadless } from "../../kinds/network/service-fields.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { hasLabels } from "../pods/pod-facts.ts";
+import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
+  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { generatedName } from "../runtime/generated-name.ts";
-import { selfOrController } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, remove, replace } from "../runtime/writes.ts";
-import { endpointSlice, endpointsOf, SLICE_MANAGER } from "./endpoint-objects.ts";
-import { hasSelector, podsOfService, type ServicePod } from "./service-pods.ts";
+import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { create, definedOnly, remove, replace, type Write } from "../runtime/writes.ts";
 
 const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
 
@@ -102,4 +111,172 @@ function keep(
     annotations: annotations ?? {},
   };
   return [replace({ ...wanted, metadata })];
+}
+
+/** A pod behind a Service. */
+interface ServicePod {
+  readonly ip: string;
+  readonly isReady: boolean;
+  readonly isTerminating: boolean;
+  readonly nodeName: string;
+  /** Of a pod that is known by name in the Service's domain. */
+  readonly hostname: string | undefined;
+  readonly targetRef: JsonObject;
+  /** Where the Service's ports lead on this pod. */
+  readonly ports: readonly JsonObject[];
+}
+
+/** Whether the cluster itself looks after the endpoints of a Service. */
+function hasSelector(service: JsonObject): boolean {
+  return (
+    textAt(service, "spec", "type") !== "ExternalName" &&
+    objectAt(service, "spec", "selector") !== undefined
+  );
+}
+
+/** The pods that a Service selects and that have an address, by address. */
+function podsOfService(service: JsonObject, view: ClusterView): readonly ServicePod[] {
+  const selector = objectAt(service, "spec", "selector") ?? {};
+  const publishesAll = valueAt(service, "spec", "publishNotReadyAddresses") === true;
+  return view
+    .list(PODS, idOf(service).namespace)
+    .filter((pod) => hasLabels(pod, selector) && !isFinished(pod))
+    .flatMap((pod) => {
+      const ip = textAt(pod, "status", "podIP");
+      return ip === undefined ? [] : [servicePod(pod, ip, { service, publishesAll })];
+    })
+    .toSorted((a, b) => (a.ip < b.ip ? -1 : 1));
+}
+
+function servicePod(
+  pod: JsonObject,
+  ip: string,
+  { service, publishesAll }: { readonly service: JsonObject; readonly publishesAll: boolean },
+): ServicePod {
+  const { namespace, name } = idOf(pod);
+  const isNamed = textAt(pod, "spec", "subdomain") === idOf(service).name;
+  return {
+    ip,
+    isReady: publishesAll || isReady(pod),
+    isTerminating: isTerminating(pod),
+    nodeName: nodeOf(pod),
+    hostname: isNamed ? textAt(pod, "spec", "hostname") : undefined,
+    targetRef: { kind: "Pod", namespace, name, uid: uidOf(pod) },
+    ports: listAt(service, "spec", "ports").flatMap((each) => portOnPod(each, pod)),
+  };
+}
+
+/** A port whose name the pod does not know leads nowhere. */
+function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
+  const target = valueAt(port, "targetPort") ?? valueAt(port, "port");
+  const number = typeof target === "number" ? target : namedPort(pod, target);
+  if (number === undefined) return [];
+  return [
+    definedOnly({
+      name: textAt(port, "name"),
+      port: number,
+      protocol: textAt(port, "protocol") ?? "TCP",
+      appProtocol: textAt(port, "appProtocol"),
+    }),
+  ];
+}
+
+function namedPort(pod: JsonObject, name: Json | undefined): number | undefined {
+  return listAt(pod, "spec", "containers")
+    .flatMap((each) => listAt(each, "ports"))
+    .filter((each) => name !== undefined && textAt(each, "name") === name)
+    .map((each) => numberAt(each, "containerPort"))
+    .find((each) => each !== undefined);
+}
+
+const SLICE_MANAGER = "endpointslice-controller.k8s.io";
+/** An EndpointSlice and the Endpoints of a Service hold so many addresses at most. */
+const ADDRESSES_MAX = 1_000;
+
+/** The Endpoints of a Service: a subset for each set of ports. Pods that are going away are in none. */
+function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
+  const groups = new Map<string, ServicePod[]>();
+  for (const pod of pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX)) {
+    const key = canonicalText(pod.ports);
+    groups.set(key, [...(groups.get(key) ?? []), pod]);
+  }
+  const subsets = [...groups.values()].map((group) => {
+    const ready = group.filter((each) => each.isReady).map(addressOf);
+    const waiting = group.filter((each) => !each.isReady).map(addressOf);
+    const ports = group[0]?.ports ?? [];
+    return definedOnly({
+      addresses: ready.length === 0 ? undefined : ready,
+      notReadyAddresses: waiting.length === 0 ? undefined : waiting,
+      ports: ports.length === 0 ? undefined : ports,
+    });
+  });
+  return {
+    apiVersion: "v1",
+    kind: "Endpoints",
+    metadata: {
+      name: idOf(service).name,
+      namespace: idOf(service).namespace,
+      annotations: triggered(now),
+      labels: labelsOf(service, { "endpoints.kubernetes.io/managed-by": "endpoint-controller" }),
+    },
+    ...(subsets.length === 0 ? {} : { subsets }),
+  };
+}
+
+/** The EndpointSlice of a Service. Its ports are those of the first pod. */
+function endpointSlice(
+  service: JsonObject,
+  pods: readonly ServicePod[],
+  { name, now }: { readonly name: string; readonly now: number },
+): JsonObject {
+  const id = idOf(service);
+  const ports = pods[0]?.ports ?? [];
+  return {
+    apiVersion: "discovery.k8s.io/v1",
+    kind: "EndpointSlice",
+    metadata: {
+      name,
+      generateName: `${id.name}-`,
+      namespace: id.namespace,
+      annotations: triggered(now),
+      labels: labelsOf(service, {
+        "endpointslice.kubernetes.io/managed-by": SLICE_MANAGER,
+        "kubernetes.io/service-name": id.name,
+      }),
+      ownerReferences: [controlledBy(service)],
+    },
+    addressType: "IPv4",
+    endpoints: pods.length === 0 ? null : pods.slice(0, ADDRESSES_MAX).map(endpointOf),
+    ports: ports.length === 0 ? null : ports,
+  };
+}
+
+function labelsOf(service: JsonObject, own: JsonObject): JsonObject {
+  return {
+    ...objectAt(service, "metadata", "labels"),
+    ...own,
+    ...(isHeadless(service) ? { "service.kubernetes.io/headless": "" } : {}),
+  };
+}
+
+function triggered(now: number): JsonObject {
+  return { "endpoints.kubernetes.io/last-change-trigger-time": timeText(now) };
+}
+
+function addressOf({ ip, hostname, nodeName, targetRef }: ServicePod): JsonObject {
+  return definedOnly({ ip, hostname, nodeName, targetRef });
+}
+
+function endpointOf(pod: ServicePod): JsonObject {
+  return definedOnly({
+    addresses: [pod.ip],
+    conditions: {
+      ready: pod.isReady && !pod.isTerminating,
+      serving: pod.isReady,
+      terminating: pod.isTerminating,
+    },
+    hostname: pod.hostname,
+    nodeName: pod.nodeName,
+    targetRef: pod.targetRef,
+  });
 }

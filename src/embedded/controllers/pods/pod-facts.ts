@@ -1,5 +1,5 @@
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../../core/object/json.ts";
-import { isTerminating } from "../../../core/object/live-object.ts";
+import { idOf, isTerminating } from "../../../core/object/live-object.ts";
 import { timeOf } from "../../base/time-text.ts";
 import { conditionsOf, findCondition, isTrue } from "../runtime/conditions.ts";
 
@@ -60,4 +60,14 @@ export function hasLabels(object: JsonObject, wanted: JsonObject): boolean {
   return Object.entries(wanted).every(
     ([key, value]) => valueAt(object, "metadata", "labels", key) === value,
   );
+}
+
+/** The names of the PersistentVolumeClaims that a pod mounts. An ephemeral one is named after pod and volume. */
+export function claimNamesOf(pod: JsonObject): readonly string[] {
+  return listAt(pod, "spec", "volumes").flatMap((volume) => {
+    const name = textAt(volume, "persistentVolumeClaim", "claimName");
+    if (name !== undefined) return [name];
+    if (valueAt(volume, "ephemeral") === undefined) return [];
+    return [`${idOf(pod).name}-${textAt(volume, "name") ?? ""}`];
+  });
 }

@@ -1,4 +1,5 @@
 import {
+  canonicalText,
   isJsonEqual,
   type JsonObject,
   numberAt,
@@ -8,9 +9,7 @@ import {
 import { idOf, podTemplateOf, uidOf } from "../../../core/object/live-object.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledBy, isControlledBy } from "../runtime/owner-reference.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, definedOnly, remove, replace } from "../runtime/writes.ts";
-import { templateHash } from "./template-hash.ts";
+import { create, definedOnly, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */
 export interface RevisionHistory {
@@ -23,7 +22,7 @@ export interface RevisionHistory {
 }
 
 /** How the two kinds name and label their revisions. */
-export interface RevisionStyle {
+interface RevisionStyle {
   readonly hashLabel: string;
   readonly annotations?: JsonObject;
 }
@@ -102,4 +101,20 @@ function newRevision(owner: JsonObject, revision: number, style: RevisionStyle):
 /** The hash by which pods of a revision are labelled where its name is not used. */
 export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): string {
   return textAt(revision, "metadata", "labels", style.hashLabel) ?? "";
+}
+
+/** The digits 0 to 9 as Kubernetes writes them in names, so that they spell no words. */
+const SAFE_DIGITS = "456789bcdf";
+
+/**
+ * A short text that differs for different templates: `pod-template-hash` and the hashes of revisions. In the style of
+ * the real one (FNV-1a of 32 bits), though not equal to it, which hashes Go's print of its own structures.
+ */
+export function templateHash(template: JsonObject, collisionCount: number): string {
+  const text = canonicalText(template) + (collisionCount === 0 ? "" : `${collisionCount}`);
+  let hash = 0x811c9dc5;
+  for (const byte of Buffer.from(text)) {
+    hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
+  }
+  return String(hash).replaceAll(/\d/g, (digit) => SAFE_DIGITS[Number(digit)] ?? "");
 }

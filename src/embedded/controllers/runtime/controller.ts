@@ -3,7 +3,7 @@ import type { StatusError } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Collection, Place } from "../../store/object-store.ts";
 import type { UncontrolledKind } from "./owner-index.ts";
-import type { Write } from "./write.ts";
+import type { Write } from "./writes.ts";
 
 /** The cluster as it is now. */
 export interface ClusterView {
@@ -55,4 +55,12 @@ export interface Controller {
     view: ClusterView,
     refusal: StatusError,
   ) => readonly Write[];
+}
+
+/** As long as a name may be that is to be part of a host name, less the random end. */
+const BASE_MAX = 58;
+
+/** A name that begins with `base` and ends at random, as the API server makes it from `generateName`. */
+export function generatedName(base: string, view: ClusterView): string {
+  return `${base.slice(0, BASE_MAX)}${view.randomText(5)}`;
 }

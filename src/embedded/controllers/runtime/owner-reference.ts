@@ -29,7 +29,7 @@ export function isControlledBy(object: JsonObject, owner: JsonObject): boolean {
   return textAt(controllerOf(object), "uid") === uidOf(owner);
 }
 
-export interface OwnerKind {
+interface OwnerKind {
   readonly collection: Collection;
   readonly kind: string;
 }

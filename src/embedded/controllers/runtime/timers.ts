@@ -5,3 +5,15 @@ export interface Timers {
   /** Calls `run` once, in a later turn, `ms` milliseconds from now at the earliest. @returns the function that calls it off. */
   after(ms: number, run: () => void): () => void;
 }
+
+/** The timers of the machine. They keep no process alive. */
+export function systemTimers(): Timers {
+  return {
+    now: () => Date.now(),
+    after: (ms, run) => {
+      const timer = setTimeout(run, ms);
+      timer.unref();
+      return () => clearTimeout(timer);
+    },
+  };
+}

@@ -8,9 +8,9 @@ import {
   VOLUME_CLAIMS,
   VOLUMES,
 } from "../../kinds/model/collections.ts";
+import { quantityNanos } from "../../kinds/model/quantity.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { claimNamesOf } from "../pods/pod-claims.ts";
-import { isFinished } from "../pods/pod-facts.ts";
+import { claimNamesOf, isFinished } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
   type Controller,
@@ -18,9 +18,15 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
-import type { Write } from "../runtime/write.ts";
-import { create, mergePatch, tell, warn, writeStatus } from "../runtime/writes.ts";
-import { findVolume, newVolume } from "./find-volume.ts";
+import {
+  create,
+  definedOnly,
+  mergePatch,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
 
 const PROTECTION = "kubernetes.io/pvc-protection";
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
@@ -147,4 +153,82 @@ function defaultClass(view: ClusterView): string | undefined {
     .list(STORAGE_CLASSES)
     .find((each) => annotationOf(each, DEFAULT_CLASS) === "true");
   return found === undefined ? undefined : idOf(found).name;
+}
+
+/** The volume of a claim: the one it names, the one that names it, else the smallest free one that is large enough. */
+function findVolume(
+  claim: JsonObject,
+  className: string,
+  volumes: readonly JsonObject[],
+): JsonObject | undefined {
+  const named = textAt(claim, "spec", "volumeName");
+  const free = volumes.filter((each) => isFreeFor(each, claim));
+  if (named !== undefined) return free.find((each) => idOf(each).name === named);
+  const mine = free.find((each) => textAt(each, "spec", "claimRef", "name") !== undefined);
+  if (mine !== undefined) return mine;
+  const wanted = requestOf(claim);
+  return free
+    .filter(
+      (each) =>
+        (textAt(each, "spec", "storageClassName") ?? "") === className &&
+        capacityOf(each) >= wanted &&
+        hasModes(each, claim),
+    )
+    .toSorted((a, b) => (capacityOf(a) < capacityOf(b) ? -1 : 1))[0];
+}
+
+/** A volume as the cluster makes it for a claim. Nothing lies behind it. */
+function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
+  const { namespace, name } = idOf(claim);
+  const volumeName = `pvc-${uidOf(claim)}`;
+  const provisioner = textAt(storageClass, "provisioner") ?? "";
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: volumeName,
+      annotations: { "pv.kubernetes.io/provisioned-by": provisioner },
+    },
+    spec: definedOnly({
+      accessModes: listAt(claim, "spec", "accessModes"),
+      capacity: { storage: textAt(claim, "spec", "resources", "requests", "storage") ?? "1Gi" },
+      claimRef: {
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        namespace,
+        name,
+        uid: uidOf(claim),
+      },
+      csi: { driver: provisioner, volumeHandle: volumeName },
+      persistentVolumeReclaimPolicy: textAt(storageClass, "reclaimPolicy") ?? "Delete",
+      storageClassName: idOf(storageClass).name,
+      volumeMode: textAt(claim, "spec", "volumeMode"),
+    }),
+  };
+}
+
+/** Free, or kept for this very claim. */
+function isFreeFor(volume: JsonObject, claim: JsonObject): boolean {
+  const reference = objectAt(volume, "spec", "claimRef");
+  if (reference === undefined) return true;
+  const { namespace, name } = idOf(claim);
+  const uid = textAt(reference, "uid");
+  return (
+    textAt(reference, "namespace") === namespace &&
+    textAt(reference, "name") === name &&
+    (uid === undefined || uid === uidOf(claim))
+  );
+}
+
+function hasModes(volume: JsonObject, claim: JsonObject): boolean {
+  const modes = listAt(volume, "spec", "accessModes");
+  return listAt(claim, "spec", "accessModes").every((each) => modes.includes(each));
+}
+
+function requestOf(claim: JsonObject): bigint {
+  return quantityNanos(textAt(claim, "spec", "resources", "requests", "storage") ?? "");
+}
+
+function capacityOf(volume: JsonObject): bigint {
+  return quantityNanos(textAt(volume, "spec", "capacity", "storage") ?? "");
 }

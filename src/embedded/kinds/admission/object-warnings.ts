@@ -5,7 +5,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { quantityNanos } from "../model/quantity-nanos.ts";
+import { quantityNanos } from "../model/quantity.ts";
 import type { Strategy } from "../model/resource.ts";
 import { labelName } from "../syntax/name-syntax.ts";
 import { podWarnings } from "./pod-warnings.ts";

@@ -1,11 +1,13 @@
 import {
   isJsonList,
   isJsonObject,
+  type Json,
   type JsonObject,
   listAt,
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { WITH_ADDRESS } from "../network/service-fields.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 
@@ -180,4 +182,90 @@ function withTemplateLabels(object: JsonObject): JsonObject {
   const labels = objectAt(object, "spec", "template", "metadata", "labels");
   const hasOwn = Object.keys(objectAt(metadata, "labels") ?? {}).length > 0;
   return labels === undefined || hasOwn ? object : { ...object, metadata: { ...metadata, labels } };
+}
+
+/** Seconds for which a client stays with its pod: three hours. */
+const AFFINITY_SECONDS = 10_800;
+
+/** Fields of a Service that exist only for some of its types. */
+export function serviceDefaults(service: JsonObject): JsonObject {
+  const { sessionAffinityConfig, ...spec } = objectAt(service, "spec") ?? {};
+  const type = textAt(spec, "type") ?? "ClusterIP";
+  return {
+    ...service,
+    spec: {
+      ...(WITH_ADDRESS.has(type) ? { internalTrafficPolicy: "Cluster" } : {}),
+      ...(isReachedFromOutside(spec, type) ? { externalTrafficPolicy: "Cluster" } : {}),
+      ...(type === "LoadBalancer" ? { allocateLoadBalancerNodePorts: true } : {}),
+      ...spec,
+      ...affinityOf(spec, sessionAffinityConfig),
+    },
+  };
+}
+
+/** A port leads to the port of the same number. */
+export function servicePortDefaults(port: JsonObject): JsonObject {
+  const target = port["targetPort"] ?? 0;
+  return target === 0 || target === "" ? { ...port, targetPort: port["port"] ?? 0 } : port;
+}
+
+function isReachedFromOutside(spec: JsonObject, type: string): boolean {
+  if (type === "NodePort" || type === "LoadBalancer") return true;
+  return (
+    type === "ClusterIP" && Array.isArray(spec["externalIPs"]) && spec["externalIPs"].length > 0
+  );
+}
+
+function affinityOf(spec: JsonObject, config: Json | undefined): JsonObject {
+  const affinity = textAt(spec, "sessionAffinity") ?? "";
+  if (affinity === "" || affinity === "None") return {};
+  if (affinity !== "ClientIP") return config === undefined ? {} : { sessionAffinityConfig: config };
+  const timeoutSeconds = objectAt(config, "clientIP")?.["timeoutSeconds"] ?? AFFINITY_SECONDS;
+  return { sessionAffinityConfig: { clientIP: { timeoutSeconds } } };
+}
+
+const CPU_METRIC: JsonObject = {
+  type: "Resource",
+  resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 80 } },
+};
+
+const DOWN_POLICIES: readonly JsonObject[] = [{ type: "Percent", value: 100, periodSeconds: 15 }];
+
+const UP_POLICIES: readonly JsonObject[] = [
+  { type: "Pods", value: 4, periodSeconds: 15 },
+  ...DOWN_POLICIES,
+];
+
+/** Without metrics an autoscaler looks at the processor. */
+export function autoscalerSpecDefaults(spec: JsonObject): JsonObject {
+  return listAt(spec, "metrics").length > 0 ? spec : { ...spec, metrics: [CPU_METRIC] };
+}
+
+/** How fast an autoscaler goes up and down, where only a part of it is said. */
+export function autoscalerBehaviorDefaults(behavior: JsonObject): JsonObject {
+  const up = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
+  return {
+    scaleUp: scalingRules(up, UP_POLICIES),
+    scaleDown: scalingRules(objectAt(behavior, "scaleDown") ?? {}, DOWN_POLICIES),
+  };
+}
+
+function scalingRules(rules: JsonObject, policies: readonly JsonObject[]): JsonObject {
+  return {
+    selectPolicy: "Max",
+    ...rules,
+    ...(rules["policies"] === undefined ? { policies } : {}),
+  };
+}
+
+/** Limits of containers: the default is the maximum, what is requested by default is the default limit or the minimum. */
+export function limitRangeItemDefaults(item: JsonObject): JsonObject {
+  if (item["type"] !== "Container") return item;
+  const limits = { ...objectAt(item, "max"), ...objectAt(item, "default") };
+  const requests = { ...limits, ...objectAt(item, "min"), ...objectAt(item, "defaultRequest") };
+  return { ...item, ...withEntries("default", limits), ...withEntries("defaultRequest", requests) };
+}
+
+function withEntries(field: string, amounts: JsonObject): JsonObject {
+  return Object.keys(amounts).length === 0 ? {} : { [field]: amounts };
 }

@@ -7,8 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { defaultPullPolicy } from "./default-pull-policy.ts";
-import { podRequests } from "./pod-requests.ts";
+import { quantityNanos, quantityText } from "../model/quantity.ts";
 
 /** A container that says no pull policy gets one by its tag. */
 export function containerDefaults(container: JsonObject): JsonObject {
@@ -83,4 +82,64 @@ function mapped(
   const items: Json | undefined = owner[field];
   if (!isJsonList(items)) return {};
   return { [field]: items.map((each) => (isJsonObject(each) ? change(each) : each)) };
+}
+
+const HOST = String.raw`(?:[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)*(?::\d+)?/)?`;
+
+const SEGMENT = String.raw`[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*`;
+
+const IMAGE = new RegExp(
+  String.raw`^${HOST}${SEGMENT}(?:/${SEGMENT})*(?::(?<tag>\w[\w.-]{0,127}))?(?<digest>@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$`,
+);
+
+/**
+ * Images that may change under their name are always pulled again: those without a tag, and `latest`. What is no image's name
+ * is not judged.
+ * @see https://kubernetes.io/docs/concepts/containers/images/#imagepullpolicy-defaulting
+ */
+function defaultPullPolicy(image: string): "Always" | "IfNotPresent" {
+  const parts = IMAGE.exec(image)?.groups;
+  if (parts === undefined) return "IfNotPresent";
+  const isUntagged = parts["tag"] === undefined && parts["digest"] === undefined;
+  return isUntagged || parts["tag"] === "latest" ? "Always" : "IfNotPresent";
+}
+
+/** Resources that can be asked for by the pod as a whole. */
+const OF_PODS = /^(?:cpu|memory|hugepages-.+)$/;
+
+/**
+ * What a pod as a whole requests when it says limits only: what its containers request together, else the limit.
+ * @see https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#pod-level-resource-specification
+ */
+function podRequests(spec: JsonObject): JsonObject {
+  const resources = objectAt(spec, "resources");
+  const limits = objectAt(resources, "limits");
+  if (limits === undefined) return {};
+  const added = Object.entries(limits)
+    .filter(([name]) => OF_PODS.test(name))
+    .map(([name, limit]): [string, Json] => [name, requestOfContainers(spec, name) ?? limit]);
+  if (added.length === 0) return {};
+  const requests = { ...Object.fromEntries(added), ...objectAt(resources, "requests") };
+  return { resources: { ...resources, requests } };
+}
+
+/** Containers run together, those of the start one by one before them. */
+function requestOfContainers(spec: JsonObject, name: string): string | undefined {
+  const together = containerRequests(spec, { containers: "containers", name });
+  const before = containerRequests(spec, { containers: "initContainers", name });
+  if (together.length + before.length === 0) return undefined;
+  const sum = together.map(quantityNanos).reduce((a, b) => a + b, 0n);
+  const most = before.map(quantityNanos).reduce((a, b) => (a > b ? a : b), sum);
+  const [only = "", ...others] = [...together, ...before];
+  return others.length === 0 ? only : quantityText(most, 1n);
+}
+
+function containerRequests(
+  spec: JsonObject,
+  { containers, name }: { readonly containers: string; readonly name: string },
+): string[] {
+  return listAt(spec, containers).flatMap((each) => {
+    const amount = textAt(each, "resources", "requests", name);
+    return amount === undefined ? [] : [amount];
+  });
 }

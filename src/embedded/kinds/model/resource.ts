@@ -106,3 +106,16 @@ export interface Catalogue {
   find(at: { group: string; version: string; plural: string }): Resource | undefined;
   ofKind(of: { group: string; version: string; kind: string }): Resource | undefined;
 }
+
+/** A strategy that says only what is particular; the rest does nothing. */
+export function makeStrategy(parts: Partial<Strategy>): Strategy {
+  return {
+    setDefaults: (object) => object,
+    prepareCreate: (object) => object,
+    prepareUpdate: (next) => next,
+    validate: () => [],
+    validateUpdate: () => [],
+    generation: "none",
+    ...parts,
+  };
+}

@@ -1,7 +1,7 @@
 import { type FieldSet, sortedNodes } from "../../../core/ownership/fields/field-set.ts";
 import type { FieldPath } from "../../../core/ownership/fields/path.ts";
 import { StatusError } from "../../base/status-error.ts";
-import { fieldPathText } from "../values/field-path-text.ts";
+import { fieldPathText } from "../values/field-path.ts";
 import type { Manager } from "./field-manager.ts";
 
 /** What an apply would take from another manager. */

@@ -1,4 +1,12 @@
-import type { FieldSet } from "../../../core/ownership/fields/field-set.ts";
+import { compareText } from "../../../core/base/text.ts";
+import {
+  differenceSets,
+  type FieldSet,
+  intersectSets,
+  isEmptySet,
+  unionSets,
+} from "../../../core/ownership/fields/field-set.ts";
+import type { Comparison } from "../values/comparison.ts";
 
 /** One entry of `metadata.managedFields` as the server works with it. */
 export interface Manager {
@@ -17,7 +25,7 @@ export type Managers = ReadonlyMap<string, Manager>;
 
 export const NOBODY: Managers = new Map();
 
-export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
+type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
 /**
  * Who an entry is of: a manager that applies is the same in each version. Identities are also what the server sorts by
@@ -30,4 +38,70 @@ export function managerIdentity({ name, operation, subresource, apiVersion }: Id
     ...(operation === "Apply" ? {} : { apiVersion }),
     ...(subresource === "" ? {} : { subresource }),
   });
+}
+
+/** Owns what an object held before anybody's ownership of it was known. */
+export const UNKNOWN_MANAGER = "before-first-apply";
+
+/** The managers without what a write changed or removed under them; who owns nothing any more is gone. */
+export function giveWay(managers: Managers, changes: Comparison, self: string): Managers {
+  const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
+  const left = new Map<string, Manager>();
+  for (const [identity, manager] of managers) {
+    const isUntouched = identity === self || isEmptySet(intersectSets(touched, manager.fields));
+    const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
+    if (!isEmptySet(fields)) left.set(identity, isUntouched ? manager : { ...manager, fields });
+  }
+  return left;
+}
+
+const UPDATERS_MAX = 10;
+const BUCKET_NAME = "ancient-changes";
+
+/**
+ * At most ten entries of updates: the oldest of one version become one entry `ancient-changes`. The first of a version
+ * stays as it is until a second one has to go.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+ */
+export function limitUpdaters(managers: Managers): Managers {
+  const updaters = [...managers]
+    .filter(([, manager]) => manager.operation === "Update")
+    .toSorted(compareAge);
+  if (updaters.length <= UPDATERS_MAX) return managers;
+  const kept = new Map(managers);
+  const firsts = new Map<string, string>();
+  let count = updaters.length;
+  for (const [identity, manager] of updaters) {
+    if (count <= UPDATERS_MAX) break;
+    const first = firsts.get(manager.apiVersion);
+    if (first === undefined) {
+      firsts.set(manager.apiVersion, identity);
+      continue;
+    }
+    moveToBucket(kept, { first, identity, manager });
+    count -= 1;
+  }
+  return kept;
+}
+
+function moveToBucket(
+  kept: Map<string, Manager>,
+  { first, identity, manager }: { first: string; identity: string; manager: Manager },
+): void {
+  const named: Identity = {
+    name: BUCKET_NAME,
+    operation: "Update",
+    apiVersion: manager.apiVersion,
+    subresource: "",
+  };
+  const bucket = managerIdentity(named);
+  const old = kept.get(bucket) ?? kept.get(first);
+  if (!kept.has(bucket)) kept.delete(first);
+  kept.delete(identity);
+  const fields = old === undefined ? manager.fields : unionSets(manager.fields, old.fields);
+  kept.set(bucket, { ...manager, ...named, fields });
+}
+
+function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {
+  return (first.seconds ?? 0) - (second.seconds ?? 0) || compareText(a, b);
 }

@@ -1,8 +1,8 @@
 import type { JsonObject } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
-import { notFound } from "../../base/refusals.ts";
+import { notFound } from "../../base/status-error.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
-import { decodeObject } from "../../schema/decoding/decode-object.ts";
+import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Place } from "../../store/object-store.ts";
 import type { ObjectCall } from "./object-call.ts";
 

@@ -1,5 +1,4 @@
-import { unknownFormat } from "../../base/refusals.ts";
-import { StatusError } from "../../base/status-error.ts";
+import { StatusError, unknownFormat } from "../../base/status-error.ts";
 
 /** @see https://kubernetes.io/docs/reference/using-api/api-concepts/#patch-and-apply */
 export const JSON_PATCH = "application/json-patch+json";

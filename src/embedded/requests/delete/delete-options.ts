@@ -1,15 +1,14 @@
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../../../core/object/json.ts";
 import type { Fault } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
-import { internalError } from "../../base/refusals.ts";
-import { decodeObject } from "../../schema/decoding/decode-object.ts";
+import { internalError } from "../../base/status-error.ts";
+import { decodeObject } from "../../schema/decoding/object-decoder.ts";
+import { unreadableType } from "../body/body-errors.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { parsedBody } from "../body/decode-object-body.ts";
-import { objectOf } from "../body/parse-body.ts";
-import { unreadableType } from "../body/type-errors.ts";
+import { parsedBody } from "../body/object-body.ts";
+import { objectOf } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import { isTrue, wholeNumber } from "../call/query-value.ts";
-import { faultsOfDryRun } from "../call/read-options.ts";
+import { faultsOfDryRun, isTrue, wholeNumber } from "../call/options.ts";
 
 /** What becomes of the objects that a deleted one owns. */
 export type Propagation = "Orphan" | "Foreground" | "Background";

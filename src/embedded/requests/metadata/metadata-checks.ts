@@ -1,58 +1,212 @@
-import { groupKind } from "../../base/refusals.ts";
-import type { ObjectCall } from "../call/object-call.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../core/object/json.ts";
+import { type Fault, invalid, required } from "../../base/fault.ts";
+import { groupKind } from "../../base/status-error.ts";
+import { subdomainName } from "../../base/subdomain-name.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import { labelName, oldLabelName, pathSegment } from "../../kinds/syntax/name-syntax.ts";
+import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
 
-/** How often the metadata of a replaced object is looked at, besides the two times for all kinds. */
-export interface MetadataChecks {
-  /** As that of an object of the kind that replaces another. */
-  readonly asUpdate: number;
-  /** As that of a new object of the kind. */
-  readonly asNew: number;
-}
-
-/** Kinds of which a replacement is also checked like a new object, with the number of times. */
-const AS_NEW: ReadonlyMap<string, number> = new Map([
-  ...[
-    "ConfigMap",
-    "Secret",
-    "ServiceAccount",
-    "Endpoints",
-    "Pod",
-    "ReplicationController",
-    "Node",
-    "PersistentVolume",
-    "Namespace",
-    "Job.batch",
-    "Ingress.networking.k8s.io",
-    "NetworkPolicy.networking.k8s.io",
-    "IngressClass.networking.k8s.io",
-    "StorageClass.storage.k8s.io",
-    "CSINode.storage.k8s.io",
-    "VolumeAttachment.storage.k8s.io",
-    "RuntimeClass.node.k8s.io",
-    "APIService.apiregistration.k8s.io",
-  ].map((kind): [string, number] => [kind, 1]),
-  ...[
-    "PersistentVolumeClaim",
-    "Role.rbac.authorization.k8s.io",
-    "RoleBinding.rbac.authorization.k8s.io",
-    "ClusterRole.rbac.authorization.k8s.io",
-    "ClusterRoleBinding.rbac.authorization.k8s.io",
-  ].map((kind): [string, number] => [kind, 2]),
+/** Bytes of all annotations of an object. */
+const ANNOTATIONS_SIZE_MAX = 262_144;
+const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
+  "kubernetes",
+  "orphan",
+  "foregroundDeletion",
 ]);
 
-/** Kinds that do not look at metadata themselves. */
-const NOT_AT_ALL: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
+/** Groups of built-in kinds that take any finalizer. */
+const TAKING_SHORT: ReadonlySet<string> = new Set([
+  "admissionregistration.k8s.io",
+  "apiextensions.k8s.io",
+  "apiregistration.k8s.io",
+  "coordination.k8s.io",
+  "node.k8s.io",
+]);
 
-/** Kinds that do not look at it when their status is written. */
-const NOT_WITH_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
+/** What is wrong with the metadata of a new object, in the order in which the server finds it. */
+export function checkMetadata(object: JsonObject, resource: Resource): readonly Fault[] {
+  const metadata = objectAt(object, "metadata") ?? {};
+  return [
+    ...nameFaults(metadata, nameRuleOf(resource)),
+    ...commonFaults(metadata),
+    ...finalizerFaults(metadata),
+    ...shortFinalizerFaults(metadata, resource),
+  ];
+}
 
-/** How often kube-apiserver 1.34 checks the metadata in a write, as counted by the causes of its refusals. */
-export function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataChecks {
-  const kind = groupKind(resource);
-  const isStatus = subresource === "status";
-  const isUnchecked = NOT_AT_ALL.has(kind) || (isStatus && NOT_WITH_STATUS.has(kind));
-  return {
-    asUpdate: isUnchecked ? 0 : 1,
-    asNew: isStatus || resource.isCustom ? 0 : (AS_NEW.get(kind) ?? 0),
-  };
+/** Names, as far as the rule of a kind says. */
+export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault[] {
+  const prefix = textAt(metadata, "generateName") ?? "";
+  const name = textAt(metadata, "name") ?? "";
+  // A prefix may end in a dash, for more comes behind it.
+  const generated = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
+  const generation = numberAt(metadata, "generation") ?? 0;
+  return [
+    ...generated.map((detail) => invalid("metadata.generateName", prefix, detail)),
+    ...(name === ""
+      ? [required("metadata.name", "name or generateName is required")]
+      : rule(name).map((detail) => invalid("metadata.name", name, detail))),
+    ...(generation < 0
+      ? [invalid("metadata.generation", generation, "must be greater than or equal to 0")]
+      : []),
+  ];
+}
+
+/** Labels, annotations and owners. */
+export function commonFaults(metadata: JsonObject): readonly Fault[] {
+  return [
+    ...labelFaults(objectAt(metadata, "labels") ?? {}),
+    ...annotationFaults(objectAt(metadata, "annotations") ?? {}),
+    ...ownerFaults(listAt(metadata, "ownerReferences").filter(isJsonObject)),
+  ];
+}
+
+/** What any finalizer must be. */
+export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
+  const finalizers = textsAt(metadata, "finalizers");
+  const isContrary = finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
+  return [
+    ...finalizers.flatMap((name) =>
+      labelKeyFaults(name).map((detail) => invalid("metadata.finalizers", name, detail)),
+    ),
+    ...(isContrary
+      ? [
+          invalid(
+            "metadata.finalizers",
+            finalizers,
+            "finalizer orphan and foregroundDeletion cannot be both set",
+          ),
+        ]
+      : []),
+  ];
+}
+
+/** Most built-in kinds take no finalizers of others without a path. */
+export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): readonly Fault[] {
+  if (resource.isCustom || TAKING_SHORT.has(resource.group)) return [];
+  return textsAt(metadata, "finalizers").flatMap((name, index) => {
+    if (name.includes("/") || STANDARD_FINALIZERS.has(name)) return [];
+    const field = `metadata.finalizers[${String(index)}]`;
+    return [
+      invalid(field, name, "name is neither a standard finalizer name nor is it fully qualified"),
+    ];
+  });
+}
+
+function labelFaults(labels: JsonObject): readonly Fault[] {
+  return Object.keys(labels).flatMap((key) => {
+    const value = textAt(labels, key) ?? "";
+    return [
+      ...labelKeyFaults(key).map((detail) => invalid("metadata.labels", key, detail)),
+      ...labelValueFaults(value).map((detail) => invalid("metadata.labels", value, detail)),
+    ];
+  });
+}
+
+function annotationFaults(annotations: JsonObject): readonly Fault[] {
+  const size = Object.keys(annotations)
+    .map((key) => Buffer.byteLength(key) + Buffer.byteLength(textAt(annotations, key) ?? ""))
+    .reduce((sum, each) => sum + each, 0);
+  return [
+    ...Object.keys(annotations).flatMap((key) =>
+      labelKeyFaults(key.toLowerCase()).map((detail) =>
+        invalid("metadata.annotations", key, detail),
+      ),
+    ),
+    ...(size > ANNOTATIONS_SIZE_MAX
+      ? [
+          {
+            kind: "too-long" as const,
+            field: "metadata.annotations",
+            detail: `may not be more than ${String(ANNOTATIONS_SIZE_MAX)} bytes`,
+          },
+        ]
+      : []),
+  ];
+}
+
+/** @returns what is wrong with a name, in the server's words; none for a good one. */
+type NameRule = (name: string) => readonly string[];
+
+const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
+  ["Namespace", labelName],
+  ["StatefulSet.apps", labelName],
+  ["Service", oldLabelName],
+  ["Role.rbac.authorization.k8s.io", pathSegment],
+  ["ClusterRole.rbac.authorization.k8s.io", pathSegment],
+  ["RoleBinding.rbac.authorization.k8s.io", pathSegment],
+  ["ClusterRoleBinding.rbac.authorization.k8s.io", pathSegment],
+  ["APIService.apiregistration.k8s.io", pathSegment],
+]);
+
+/**
+ * How the objects of a kind may be named.
+ * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
+ */
+function nameRuleOf(resource: Resource): NameRule {
+  return RULES.get(groupKind(resource)) ?? subdomainName;
+}
+
+const FIELD = "metadata.ownerReferences";
+
+const FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
+
+/** Kinds that never own anything. */
+const NO_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
+
+/** What is wrong with the owners of an object. At most one of them is its controller. */
+function ownerFaults(owners: readonly JsonObject[]): readonly Fault[] {
+  const controllers = owners
+    .filter((owner) => owner["controller"] === true)
+    .map((owner) => `${textAt(owner, "kind") ?? ""}/${textAt(owner, "name") ?? ""}`);
+  const extra = controllers.slice(1).map((name, index): Fault => {
+    const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controllers[index] ?? ""} and ${name}`;
+    return { kind: "invalid", field: FIELD, value: owners.map(inOrder), detail };
+  });
+  return [...owners.flatMap(faultsOfOwner), ...extra];
+}
+
+function faultsOfOwner(owner: JsonObject): readonly Fault[] {
+  const apiVersion = textAt(owner, "apiVersion") ?? "";
+  const kind = textAt(owner, "kind") ?? "";
+  const isVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
+  const banned: readonly Fault[] = NO_OWNERS.has(`${apiVersion}/${kind}`)
+    ? [
+        {
+          kind: "invalid",
+          field: FIELD,
+          value: inOrder(owner),
+          detail: `/${apiVersion}, Kind=${kind} is disallowed from being an owner`,
+        },
+      ]
+    : [];
+  return [
+    ...(isVersion ? [] : [fault("apiVersion", apiVersion, "version must not be empty")]),
+    ...["kind", "name", "uid"].flatMap((field) =>
+      (textAt(owner, field) ?? "") === "" ? [fault(field, "", "must not be empty")] : [],
+    ),
+    ...banned,
+  ];
+}
+
+/** With the fields in the order of the server's type, in which a message shows them. */
+function inOrder(owner: JsonObject): JsonObject {
+  return Object.fromEntries(
+    FIELDS.flatMap((field) => {
+      const value = owner[field];
+      return value === undefined ? [] : [[field, value]];
+    }),
+  );
+}
+
+function fault(field: string, value: string, detail: string): Fault {
+  return { kind: "invalid", field: `${FIELD}.${field}`, value, detail };
 }

@@ -1,5 +1,9 @@
 import { isJsonList, isJsonObject, type Json } from "../../../core/object/json.ts";
-import { PatchFailure } from "./patch-failure.ts";
+
+/** An operation that cannot be carried out. Only the patch as a whole is refused, so it says no more. */
+export class PatchFailure extends Error {
+  override readonly name = "PatchFailure";
+}
 
 /** A list or an object that only this patch knows, so that it may be changed in place. */
 type Own =

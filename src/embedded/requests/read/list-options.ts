@@ -1,12 +1,11 @@
 import type { Fault } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
-import { badRequest } from "../../base/refusals.ts";
-import { StatusError } from "../../base/status-error.ts";
+import { badRequest, StatusError } from "../../base/status-error.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { decodeContinueToken, type ListPosition } from "../../store/continue-token.ts";
-import { checkAge, versionFault } from "../call/check-age.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import { wholeNumber } from "../call/query-value.ts";
+import { wholeNumber } from "../call/options.ts";
+import { checkAge, versionFault } from "../call/resource-version.ts";
 
 /** Which page of a list, and of when. */
 export interface ListOptions {

@@ -1,6 +1,5 @@
 import { compareText } from "../../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
-import { isInteger } from "./is-integer.ts";
 
 /** Go writes fractions from this power of ten on with an exponent. */
 const EXPONENT_MIN = 6;
@@ -56,4 +55,36 @@ function numberText(number: number): string {
   const exponent = Math.floor(Math.log10(Math.abs(number)));
   const isPlain = exponent >= FRACTION_EXPONENT_MIN && exponent < EXPONENT_MIN;
   return isPlain ? String(number) : number.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
+}
+
+const HTML = /[<>&\u2028\u2029]/g;
+
+/** JSON text as Go writes it: keys sorted, no spaces, and what HTML gives a meaning escaped. */
+export function goJsonText(value: Json): string {
+  return withoutHtml(sortedText(value));
+}
+
+/** A JSON text in which what HTML gives a meaning is escaped, as Go's encoder does it. */
+export function withoutHtml(jsonText: string): string {
+  return jsonText.replaceAll(
+    HTML,
+    (found) => String.raw`\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+function sortedText(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(sortedText).join(",")}]`;
+  if (!isJsonObject(value)) return JSON.stringify(value);
+  const members = Object.entries(value)
+    .toSorted(([a], [b]) => compareText(a, b))
+    .map(([name, member]) => `${JSON.stringify(name)}:${sortedText(member)}`);
+  return `{${members.join(",")}}`;
+}
+
+/** Beyond, the server reads a whole number as a fraction. */
+const INTEGER_MAX = 2 ** 63;
+
+/** Whether the server reads a number as an integer. */
+export function isInteger(value: number): boolean {
+  return Number.isInteger(value) && Math.abs(value) < INTEGER_MAX;
 }

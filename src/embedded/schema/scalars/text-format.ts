@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from "node:net";
-import { parseTime } from "./parse-time.ts";
+import { parseTime } from "./time.ts";
 
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const DIGITS_32 =
@@ -64,4 +64,20 @@ function isCidr(text: string): boolean {
 /** The server reads `1.2.3.04` as `1.2.3.4`. */
 function withoutZeros(text: string): string {
   return text.replaceAll(/(^|\.)0+(?=\d)/g, "$1");
+}
+
+/**
+ * A pattern of a CRD as one of JavaScript, which is nearly the same. `undefined` for one that JavaScript does not know.
+ * @see https://github.com/google/re2/wiki/Syntax
+ */
+export function compilePattern(pattern: string): RegExp | undefined {
+  const [, flags = "", rest = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
+  for (const each of [`${flags}u`, flags]) {
+    try {
+      return new RegExp(rest, each);
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+  }
+  return undefined;
 }

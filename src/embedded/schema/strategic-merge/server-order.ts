@@ -4,7 +4,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../core/object/json.ts";
-import { PATCH_DIRECTIVE } from "./strip-directives.ts";
+import { PATCH_DIRECTIVE } from "./directives.ts";
 
 /**
  * The order of the live items that `$setElementOrder` is weighed against. The server deletes and appends in the memory of the live

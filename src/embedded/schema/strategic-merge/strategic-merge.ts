@@ -7,12 +7,16 @@ import {
 } from "../../../core/object/json.ts";
 import { goText } from "../scalars/go-text.ts";
 import type { Schema } from "../schema.ts";
-import { findField } from "./find-field.ts";
-import { mergeItems } from "./merge-items.ts";
-import { checkOrder, orderItems } from "./order-items.ts";
+import {
+  badDirective,
+  badType,
+  brokenPatch,
+  PATCH_DIRECTIVE,
+  stripDirectives,
+} from "./directives.ts";
+import { mergeItems } from "./list-merge.ts";
+import { checkOrder, orderItems } from "./list-order.ts";
 import { serverOrder } from "./server-order.ts";
-import { badDirective, badType, brokenPatch } from "./strategic-refusal.ts";
-import { PATCH_DIRECTIVE, stripDirectives } from "./strip-directives.ts";
 
 const RETAIN_KEYS = "$retainKeys";
 const DELETE_ITEMS = "$deleteFromPrimitiveList";
@@ -178,4 +182,17 @@ function mergeList(live: readonly Json[], patch: readonly Json[], field: Schema)
 /** Besides `retainKeys`, which is obeyed wherever a patch has it. */
 function strategyOf({ patchStrategies }: Schema): string | undefined {
   return patchStrategies.find((each) => each !== "retainKeys");
+}
+
+/** The type of a field as the server looks it up for a strategic merge patch. @throws {StatusError} 500 when there is none. */
+function findField(schema: Schema, name: string): Schema {
+  if (schema.values !== undefined) {
+    throw brokenPatch("merging an object in json but data type is not struct, instead is: map");
+  }
+  const field = schema.properties.get(name);
+  if (field !== undefined) return field;
+  const struct = schema.typeName.split(".").at(-1) ?? "";
+  throw brokenPatch(
+    `unable to find api field in struct ${struct} for the json field ${JSON.stringify(name)}`,
+  );
 }

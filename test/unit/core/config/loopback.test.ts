@@ -3,8 +3,8 @@ import { locateRepository } from "../../../../src/adapters/git/remote/location.t
 import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";
 import { CHECK_TEXT } from "../../../../src/core/config/values/text.ts";
-import { makeCertificate } from "../../../../src/embedded/api/credentials/make-certificate.ts";
-import { startApiServer } from "../../../../src/embedded/api/start-api-server.ts";
+import { makeCertificate } from "../../../../src/embedded/api/credentials/certificate.ts";
+import { startApiServer } from "../../../../src/embedded/api/server.ts";
 import { isAllowedHost } from "../../../../src/web/http/allowed-hosts.ts";
 import { openWorld } from "../../embedded/requests/open-world.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { checkContentType } from "../../../../src/embedded/api/http/check-content-type.ts";
-import type { Verb } from "../../../../src/embedded/api/http/choose-verb.ts";
+import { checkContentType } from "../../../../src/embedded/api/http/negotiation.ts";
+import type { Verb } from "../../../../src/embedded/api/http/verb.ts";
 
 const VERBS: readonly Verb[] = ["create", "update", "patch", "delete"];
 const PROTOBUF = "application/vnd.kubernetes.protobuf";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Asked, chooseForm } from "../../../../src/embedded/api/http/choose-form.ts";
+import { type Asked, chooseForm } from "../../../../src/embedded/api/http/negotiation.ts";
 
 const GET: Asked = { isCustom: false, verb: "get" };
 const CUSTOM: Asked = { isCustom: true, verb: "get" };

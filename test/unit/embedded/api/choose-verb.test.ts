@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { chooseVerb } from "../../../../src/embedded/api/http/choose-verb.ts";
-import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
+import { chooseVerb } from "../../../../src/embedded/api/http/verb.ts";
+import { parsePath } from "../../../../src/embedded/api/request-path.ts";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });

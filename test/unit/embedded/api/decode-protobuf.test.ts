@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { canonicalText, isJsonObject, type JsonObject } from "../../../../src/core/object/json.ts";
-import { ProtobufDecoder } from "../../../../src/embedded/api/protobuf/decode-protobuf.ts";
-import { proto } from "../../../../src/embedded/api/protobuf/proto-writer.ts";
+import { proto } from "../../../../src/embedded/api/discovery/open-api-protobuf.ts";
+import { ProtobufDecoder } from "../../../../src/embedded/api/protobuf/protobuf-decoder.ts";
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
 
 const decoder = new ProtobufDecoder(loadKubernetesTypes());

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { endsWatch } from "../../../../src/embedded/api/watch/ends-watch.ts";
+import { endsWatch } from "../../../../src/embedded/api/watch/watch-stream.ts";
 import { CRDS } from "../../../../src/embedded/kinds/model/collections.ts";
 import type { Resource } from "../../../../src/embedded/kinds/model/resource.ts";
 import type { Change } from "../../../../src/embedded/store/object-store.ts";

@@ -10,8 +10,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { keepCredentials } from "../../../../src/embedded/api/credentials/keep-credentials.ts";
-import { makeCertificate } from "../../../../src/embedded/api/credentials/make-certificate.ts";
+import { makeCertificate } from "../../../../src/embedded/api/credentials/certificate.ts";
+import { keepCredentials } from "../../../../src/embedded/api/credentials/credentials.ts";
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { makeCertificate } from "../../../../src/embedded/api/credentials/make-certificate.ts";
+import { makeCertificate } from "../../../../src/embedded/api/credentials/certificate.ts";
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 

@@ -6,11 +6,11 @@ import {
   listAt,
   valueAt,
 } from "../../../../src/core/object/json.ts";
-import { encodeOpenApi } from "../../../../src/embedded/api/discovery/encode-open-api.ts";
 import { OpenApi } from "../../../../src/embedded/api/discovery/open-api.ts";
+import { encodeOpenApi } from "../../../../src/embedded/api/discovery/open-api-protobuf.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
 import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { Target } from "../../../../src/embedded/api/http/target.ts";
-import { parsePath } from "../../../../src/embedded/api/parse-path.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { parsePath } from "../../../../src/embedded/api/request-path.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readWatchOptions } from "../../../../src/embedded/api/watch/read-watch-options.ts";
+import { readWatchOptions } from "../../../../src/embedded/api/watch/watch-options.ts";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 
 const LIST = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan";

@@ -5,9 +5,9 @@ import {
   renderGroup,
   renderGroups,
   renderResources,
-} from "../../../../src/embedded/api/discovery/render-discovery.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+} from "../../../../src/embedded/api/discovery/discovery-documents.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ToldLines } from "../../../../src/embedded/api/watch/told-lines.ts";
+import { ToldLines } from "../../../../src/embedded/api/watch/watch-events.ts";
 import type { Change } from "../../../../src/embedded/store/object-store.ts";
 
 function changeAt(revision: number): Change {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { warningHeaders } from "../../../../src/embedded/api/http/warning-headers.ts";
+import { warningHeaders } from "../../../../src/embedded/api/http/reply.ts";
 
 test.each<[string, readonly string[], readonly string[]]>([
   [

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { timeText } from "../../../../src/embedded/base/time-text.ts";
-import type { ReplicaSets } from "../../../../src/embedded/controllers/apps/deployment-revisions.ts";
 import {
   currentReplicas,
   oldScalings,
-} from "../../../../src/embedded/controllers/apps/deployment-scaling.ts";
+  type ReplicaSets,
+} from "../../../../src/embedded/controllers/apps/deployment-replica-sets.ts";
 import { deploymentSpecOf } from "../../../../src/embedded/controllers/apps/deployment-spec.ts";
+import { inScaleDownOrder } from "../../../../src/embedded/controllers/apps/replica-set-controller.ts";
 import { parseCronSchedule } from "../../../../src/embedded/controllers/batch/cron-schedule.ts";
-import { imageVerdict } from "../../../../src/embedded/controllers/kubelet/image-verdict.ts";
-import { inScaleDownOrder } from "../../../../src/embedded/controllers/pods/scale-down-order.ts";
-import { templateHash } from "../../../../src/embedded/controllers/pods/template-hash.ts";
+import { imageVerdict } from "../../../../src/embedded/controllers/kubelet/container-start.ts";
+import { templateHash } from "../../../../src/embedded/controllers/pods/revision-history.ts";
 import { backOffAfter } from "../../../../src/embedded/controllers/runtime/pace.ts";
 
 test.each([

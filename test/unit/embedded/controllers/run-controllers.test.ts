@@ -4,7 +4,7 @@ import type {
   Controller,
   Decision,
 } from "../../../../src/embedded/controllers/runtime/controller.ts";
-import { runControllers } from "../../../../src/embedded/controllers/runtime/run-controllers.ts";
+import { runControllers } from "../../../../src/embedded/controllers/runtime/controller-loop.ts";
 import { mergePatch, tell } from "../../../../src/embedded/controllers/runtime/writes.ts";
 import {
   CONFIG_MAPS,
@@ -13,7 +13,7 @@ import {
   NODES,
   PODS,
 } from "../../../../src/embedded/kinds/model/collections.ts";
-import { answerCall } from "../../../../src/embedded/requests/answer-call.ts";
+import { answerCall } from "../../../../src/embedded/requests/dispatch.ts";
 import {
   briefConditions,
   briefPods,

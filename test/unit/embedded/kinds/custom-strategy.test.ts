@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { customStrategy } from "../../../../src/embedded/kinds/custom-strategy.ts";
+import { customStrategy } from "../../../../src/embedded/kinds/custom-resources.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
 import { openWorld } from "../requests/open-world.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isSelected } from "../../../../src/embedded/kinds/syntax/is-selected.ts";
+import { isSelected } from "../../../../src/embedded/kinds/syntax/selector.ts";
 
 test.each([
   [undefined, false],

@@ -7,11 +7,11 @@ import {
 } from "../../../../src/core/object/json.ts";
 import type { Fault } from "../../../../src/embedded/base/fault.ts";
 import { faultText } from "../../../../src/embedded/base/invalid-object.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
 import type { Resource, World } from "../../../../src/embedded/kinds/model/resource.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { checkMetadata } from "../../../../src/embedded/requests/metadata/check-metadata.ts";
-import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { checkMetadata } from "../../../../src/embedded/requests/metadata/metadata-checks.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 
 /** A world without controllers whose clock stands still and whose random texts count up. */
 export function openWorld(): World {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
 import type { Catalogue, Resource } from "../../../../src/embedded/kinds/model/resource.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 
 const CRDS = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions", namespace: "" };
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { scheduleFault } from "../../../../src/embedded/kinds/batch/check-schedule.ts";
-import { compareVersions } from "../../../../src/embedded/kinds/compare-versions.ts";
-import { quantityNanos } from "../../../../src/embedded/kinds/model/quantity-nanos.ts";
-import { isWithinRange } from "../../../../src/embedded/kinds/network/is-within-range.ts";
+import { scheduleFault } from "../../../../src/embedded/kinds/batch/schedule-checks.ts";
+import { quantityNanos } from "../../../../src/embedded/kinds/model/quantity.ts";
+import { isWithinRange } from "../../../../src/embedded/kinds/network/network-policy-checks.ts";
+import { compareVersions } from "../../../../src/embedded/kinds/version-order.ts";
 
 test("versions are ordered as discovery gives them", () => {
   const versions = ["v1alpha1", "foo", "v2beta1", "v10", "v1", "v2", "v1beta2", "v11alpha2"];

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { statusFaults } from "../../../../src/embedded/kinds/cluster/check-status.ts";
+import { statusFaults } from "../../../../src/embedded/kinds/cluster/status-checks.ts";
 
 const OVER = "cannot be greater than status.replicas";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { sharingTime, withinTime } from "../../../../src/embedded/kinds/model/within-time.ts";
+import { sharingTime, withinTime } from "../../../../src/embedded/kinds/model/time-limit.ts";
 
 /** What never ends by itself within the time that it is given. */
 function endless(): never {

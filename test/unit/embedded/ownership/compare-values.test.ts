@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { compareValues } from "../../../../src/embedded/ownership/values/compare-values.ts";
+import { compareValues } from "../../../../src/embedded/ownership/values/comparison.ts";
 import { setText, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 const { schema } = WIDGET;

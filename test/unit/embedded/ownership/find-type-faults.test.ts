@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { findTypeFaults } from "../../../../src/embedded/ownership/values/find-type-faults.ts";
+import { findTypeFaults } from "../../../../src/embedded/ownership/values/type-faults.ts";
 import { WIDGET, widget } from "../../../support/ownership/tracked-kinds.ts";
 
 const { schema } = WIDGET;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { mergeValues } from "../../../../src/embedded/ownership/values/merge-values.ts";
+import { mergeValues } from "../../../../src/embedded/ownership/values/merge.ts";
 import { WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 function mergeSpecs(live: JsonObject, config: JsonObject): Json | undefined {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { ownedSet } from "../../../../src/embedded/ownership/values/owned-set.ts";
+import { ownedSet } from "../../../../src/embedded/ownership/values/field-sets.ts";
 import { setText, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 
 const { schema } = WIDGET;

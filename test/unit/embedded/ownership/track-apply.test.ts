@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { trackApply } from "../../../../src/embedded/ownership/track-apply.ts";
+import { trackApply } from "../../../../src/embedded/ownership/tracking.ts";
 import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET, widget } from "../../../support/ownership/tracked-kinds.ts";
 

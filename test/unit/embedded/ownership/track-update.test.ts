@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
 } from "../../../../src/core/object/json.ts";
-import { trackUpdate } from "../../../../src/embedded/ownership/track-update.ts";
+import { trackUpdate } from "../../../../src/embedded/ownership/tracking.ts";
 import { playWrites, type Write } from "../../../support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../support/ownership/tracked-kinds.ts";
 

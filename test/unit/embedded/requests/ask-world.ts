@@ -1,10 +1,10 @@
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
-import { answerCall } from "../../../../src/embedded/requests/answer-call.ts";
 import type {
   ObjectAnswer,
   ObjectCall,
 } from "../../../../src/embedded/requests/call/object-call.ts";
+import { answerCall } from "../../../../src/embedded/requests/dispatch.ts";
 
 /** A request about objects of the core group in the namespace `shop`. */
 type Asked = Pick<ObjectCall, "verb"> &

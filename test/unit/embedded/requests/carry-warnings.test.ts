@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { carryWarnings } from "../../../../src/embedded/requests/call/carry-warnings.ts";
+import { carryWarnings } from "../../../../src/embedded/requests/call/object-call.ts";
 import { askWorld } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 

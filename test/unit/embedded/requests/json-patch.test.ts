@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { jsonPatch } from "../../../../src/embedded/requests/patch/json-patch.ts";
-import { PatchFailure } from "../../../../src/embedded/requests/patch/patch-failure.ts";
+import { PatchFailure } from "../../../../src/embedded/requests/patch/patch-document.ts";
 
 function copies(count: number): Parameters<typeof jsonPatch>[1] {
   return Array.from({ length: count }, (_, index) => ({

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, textAt } from "../../../../src/core/object/json.ts";
+import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
 import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
-import { openCatalogue } from "../../../../src/embedded/kinds/open-catalogue.ts";
-import { openStore } from "../../../../src/embedded/store/open-store.ts";
+import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 
 const CRDS = new URL("talk-crds.json", import.meta.url);
 const START = Date.parse("2026-01-01T00:00:00Z");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
-import { parseYamlBody } from "../../../../src/embedded/requests/body/parse-body.ts";
+import { parseYamlBody } from "../../../../src/embedded/requests/body/parsed-body.ts";
 
 /** `2 keys, repeats: …`, or what is wrong. */
 function brief(text: string): string {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { scanJson } from "../../../../src/embedded/requests/body/scan-json.ts";
+import { scanJson } from "../../../../src/embedded/requests/body/json-scan.ts";
 
 test.each([
   ["", "unexpected end of JSON input"],

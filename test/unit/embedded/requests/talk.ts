@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { textAt } from "../../../../src/core/object/json.ts";
 import { StatusError, statusOf } from "../../../../src/embedded/base/status-error.ts";
 import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
-import { answerCall } from "../../../../src/embedded/requests/answer-call.ts";
 import type { ObjectCall } from "../../../../src/embedded/requests/call/object-call.ts";
+import { answerCall } from "../../../../src/embedded/requests/dispatch.ts";
 import { type Answer, briefAnswer } from "./brief-answer.ts";
 
 /** One request of a talk, and the lines of its answer; none where the answer is not looked at. */

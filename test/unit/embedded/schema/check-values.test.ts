@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { faultText } from "../../../../src/embedded/base/invalid-object.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
-import { checkValues } from "../../../../src/embedded/schema/validation/check-values.ts";
+import { checkValues } from "../../../../src/embedded/schema/validation/object-checks.ts";
 
 // Answers of kube-apiserver 1.34.4 to objects of a CRD with these schemas at `spec.x`.
 

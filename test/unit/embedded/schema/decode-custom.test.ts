@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
-import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
 import { fillDefaults } from "../../../../src/embedded/schema/default-values.ts";
 
 // Answers of kube-apiserver 1.34.4 to objects of a CRD with this schema.

@@ -1,9 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { isJsonObject, type Json, type JsonObject } from "../../../../src/core/object/json.ts";
-import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../../src/embedded/schema/make-schema.ts";
-import type { Schema } from "../../../../src/embedded/schema/schema.ts";
+import { makeSchema, type Schema } from "../../../../src/embedded/schema/schema.ts";
 
 // Rows are answers of kube-apiserver 1.34.4 to a create (dry run) with this body.
 

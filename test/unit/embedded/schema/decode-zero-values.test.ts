@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { decodeObject } from "../../../../src/embedded/schema/decoding/decode-object.ts";
+import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../../src/embedded/schema/make-schema.ts";
-import type { Schema } from "../../../../src/embedded/schema/schema.ts";
+import { makeSchema, type Schema } from "../../../../src/embedded/schema/schema.ts";
 
 // Rows are answers of kube-apiserver 1.34.4; random zero values in 30 kinds gave what it gives.
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findBase64Fault } from "../../../../src/embedded/schema/scalars/find-base64-fault.ts";
+import { findBase64Fault } from "../../../../src/embedded/schema/decoding/scalar-decoder.ts";
 
 // Answers of kube-apiserver 1.34.4.
 test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseQuantity } from "../../../../src/embedded/schema/scalars/parse-quantity.ts";
+import { parseQuantity } from "../../../../src/embedded/schema/scalars/quantity.ts";
 
 const FORMAT =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";

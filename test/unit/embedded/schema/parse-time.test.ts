@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseTime } from "../../../../src/embedded/schema/scalars/parse-time.ts";
+import { parseTime } from "../../../../src/embedded/schema/scalars/time.ts";
 
 // Answers of kube-apiserver 1.34.4.
 test.each([

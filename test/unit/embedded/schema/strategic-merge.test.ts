@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type Json, type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../../src/embedded/schema/make-schema.ts";
+import { makeSchema } from "../../../../src/embedded/schema/schema.ts";
 import { strategicMerge } from "../../../../src/embedded/schema/strategic-merge/strategic-merge.ts";
 
 // Answers of kube-apiserver 1.34.4; 1,800 random patches of a Deployment gave what the real server makes of them.

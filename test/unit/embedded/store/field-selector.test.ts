@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { FieldOwner } from "../../../../src/embedded/store/selectors/field-labels.ts";
 import {
+  type FieldOwner,
   matchesFields,
   parseFieldSelector,
 } from "../../../../src/embedded/store/selectors/field-selector.ts";

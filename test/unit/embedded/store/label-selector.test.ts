@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
-import { matchesLabels } from "../../../../src/embedded/store/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../../src/embedded/store/selectors/parse-label-selector.ts";
+import {
+  matchesLabels,
+  parseLabelSelector,
+} from "../../../../src/embedded/store/selectors/label-selector.ts";
 
 const NAME_PART =
   "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";

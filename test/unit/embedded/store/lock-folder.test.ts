@@ -2,8 +2,7 @@ import { spawnSync } from "node:child_process";
 import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { lockFolder } from "../../../../src/embedded/store/lock-folder.ts";
-import { processBirth } from "../../../../src/embedded/store/process-birth.ts";
+import { lockFolder, processBirth } from "../../../../src/embedded/store/folder-lock.ts";
 import { filesOf, newFolder, refusalOf } from "../../../support/embedded/embedded-store.ts";
 
 const OWN_BIRTH = processBirth(process.pid) ?? "";

@@ -11,10 +11,10 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
+  encodeStateLine,
   type ReadState,
   readState as readStateOf,
-} from "../../../../src/embedded/store/read-state.ts";
-import { encodeStateLine } from "../../../../src/embedded/store/state-line.ts";
+} from "../../../../src/embedded/store/state-format.ts";
 import {
   briefList,
   CONFIG_MAPS,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { builtInColumns } from "../../../../src/embedded/tables/built-in-columns.ts";
-import { renderTable } from "../../../../src/embedded/tables/render-table.ts";
+import { renderTable } from "../../../../src/embedded/tables/table.ts";
 
 /** What kube-apiserver 1.34 answered for one kind. */
 interface RealTable {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { builtInColumns } from "../../../../src/embedded/tables/built-in-columns.ts";
 import { columnsOfCrd } from "../../../../src/embedded/tables/crd-columns.ts";
-import { renderTable } from "../../../../src/embedded/tables/render-table.ts";
+import { renderTable } from "../../../../src/embedded/tables/table.ts";
 
 const NOW = Date.parse("2026-11-30T03:10:00Z");
 const ITEM = {

@@ -1,0 +1,213 @@
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../../core/object/json.ts";
+import { forbidden } from "../../base/status-error.ts";
+import { timeText } from "../../base/time-text.ts";
+import { PODS } from "../model/collections.ts";
+import { quantityNanos } from "../model/quantity.ts";
+import type { World } from "../model/resource.ts";
+import { addServiceAccount } from "./service-account.ts";
+
+const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
+
+/**
+ * What a new pod gets beyond its defaults, in the order of the server's admission plugins.
+ * @throws {StatusError} 403 when a service account, a priority class or a runtime class is missing.
+ * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
+ */
+export function admitPod(pod: JsonObject, world: World): JsonObject {
+  const { status: _, ...rest } = pod;
+  const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, world) };
+  const served = addServiceAccount({ ...rest, spec }, world);
+  const tolerant = addTolerations(objectAt(served, "spec") ?? {});
+  checkRuntimeClass(served, world);
+  return { ...served, spec: tolerant, status: initialStatus(tolerant, world.now()) };
+}
+
+/** What an update of a pod keeps when it is left out. */
+export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
+  const spec = objectAt(next, "spec") ?? {};
+  const was = objectAt(live, "spec") ?? {};
+  const kept = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
+    const value = was[field];
+    return value === undefined || spec[field] !== undefined ? [] : [[field, value]];
+  });
+  return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(kept) }) };
+}
+
+/** A negative time to stop in stands for the shortest one. */
+function graceOf(pod: JsonObject): JsonObject {
+  const seconds = numberAt(objectAt(pod, "spec"), "terminationGracePeriodSeconds") ?? 0;
+  return seconds < 0 ? { terminationGracePeriodSeconds: 1 } : {};
+}
+
+function checkRuntimeClass(pod: JsonObject, world: World): void {
+  const name = textAt(pod, "spec", "runtimeClassName");
+  if (name === undefined) return;
+  const place = { group: "node.k8s.io", plural: "runtimeclasses", namespace: "", name };
+  if (world.store.get(place) !== undefined) return;
+  throw forbidden(PODS, {
+    name: textAt(pod, "metadata", "name") ?? "",
+    why: `pod rejected: RuntimeClass "${name}" not found`,
+  });
+}
+
+function initialStatus(spec: JsonObject, now: number): JsonObject {
+  const isGated = listAt(spec, "schedulingGates").some(isJsonObject);
+  return {
+    phase: "Pending",
+    ...(isGated ? { conditions: [gatedCondition(now)] } : {}),
+    qosClass: qosClass(spec),
+  };
+}
+
+function gatedCondition(now: number): JsonObject {
+  return {
+    type: "PodScheduled",
+    status: "False",
+    lastProbeTime: null,
+    lastTransitionTime: timeText(now),
+    reason: "SchedulingGated",
+    message: GATED_MESSAGE,
+  };
+}
+
+/** Seconds that a pod stays on a node that is not well. */
+const SECONDS = 300;
+
+const TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+
+/** A pod stays a while on a node that is not well, unless it says otherwise itself. */
+function addTolerations(spec: JsonObject): JsonObject {
+  const tolerations = listAt(spec, "tolerations").filter(isJsonObject);
+  const missing = TAINTS.filter((key) => !tolerations.some((each) => covers(each, key)));
+  if (missing.length === 0) return spec;
+  const added = missing.map((key) => ({
+    key,
+    operator: "Exists",
+    effect: "NoExecute",
+    tolerationSeconds: SECONDS,
+  }));
+  return { ...spec, tolerations: [...tolerations, ...added] };
+}
+
+function covers(toleration: JsonObject, key: string): boolean {
+  const { key: ownKey = "", effect = "" } = toleration;
+  return (ownKey === key || ownKey === "") && (effect === "NoExecute" || effect === "");
+}
+
+const CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
+
+/** Classes that every cluster has. */
+const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
+  ["system-cluster-critical", 2_000_000_000],
+  ["system-node-critical", 2_000_001_000],
+]);
+
+interface Priority {
+  readonly className: string;
+  readonly value: number;
+  readonly preemption: string;
+}
+
+/**
+ * The fields of a new pod's spec that its priority class decides.
+ * @throws {StatusError} 403 when there is no such class, or the pod says other figures than its class.
+ * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
+ */
+function podPriority(pod: JsonObject, world: World): JsonObject {
+  const { className, value, preemption } = priorityOf(pod, world);
+  const said = numberAt(pod, "spec", "priority");
+  if (said !== undefined && said !== value) {
+    throw refused(
+      pod,
+      `the integer value of priority (${said}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
+    );
+  }
+  const policy = textAt(pod, "spec", "preemptionPolicy");
+  if (policy !== undefined && policy !== preemption) {
+    throw refused(
+      pod,
+      `the string value of PreemptionPolicy (${policy}) must not be provided in pod spec; priority admission controller computed ${preemption} from the given PriorityClass name`,
+    );
+  }
+  return {
+    ...(className === "" ? {} : { priorityClassName: className }),
+    priority: value,
+    preemptionPolicy: preemption,
+  };
+}
+
+function priorityOf(pod: JsonObject, world: World): Priority {
+  const name = textAt(pod, "spec", "priorityClassName") ?? "";
+  if (name === "") return globalDefault(world);
+  const stored = world.store.get({ ...CLASSES, namespace: "", name });
+  if (stored !== undefined) return priorityOfClass(stored);
+  const value = SYSTEM_CLASSES.get(name);
+  if (value === undefined) throw refused(pod, `no PriorityClass with name ${name} was found`);
+  return { className: name, value, preemption: "PreemptLowerPriority" };
+}
+
+/** The class for pods that name none: of several the one of the least priority. */
+function globalDefault(world: World): Priority {
+  const classes = world.store
+    .list(CLASSES)
+    .items.filter((each) => each["globalDefault"] === true)
+    .map(priorityOfClass)
+    .toSorted((a, b) => a.value - b.value);
+  return classes[0] ?? { className: "", value: 0, preemption: "PreemptLowerPriority" };
+}
+
+function priorityOfClass(object: JsonObject): Priority {
+  return {
+    className: textAt(object, "metadata", "name") ?? "",
+    value: numberAt(object, "value") ?? 0,
+    preemption: textAt(object, "preemptionPolicy") ?? "PreemptLowerPriority",
+  };
+}
+
+function refused(pod: JsonObject, why: string): Error {
+  const name = textAt(pod, "metadata", "name") ?? "";
+  return forbidden(PODS, { name, why });
+}
+
+const COUNTED = ["cpu", "memory"];
+
+/**
+ * How well a pod is treated when a node runs out of something.
+ * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/
+ */
+function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
+  const ofPod = objectAt(spec, "resources");
+  const all =
+    ofPod === undefined
+      ? [...listAt(spec, "containers"), ...listAt(spec, "initContainers")].map(
+          (each) => objectAt(each, "resources") ?? {},
+        )
+      : [ofPod];
+  if (!all.some((each) => asks(each))) return "BestEffort";
+  return all.every((each) => COUNTED.every((name) => isExact(each, name)))
+    ? "Guaranteed"
+    : "Burstable";
+}
+
+function asks(resources: JsonObject): boolean {
+  return COUNTED.some(
+    (name) => amountOf(resources, "requests", name) + amountOf(resources, "limits", name) > 0n,
+  );
+}
+
+function isExact(resources: JsonObject, name: string): boolean {
+  const limit = amountOf(resources, "limits", name);
+  return limit > 0n && amountOf(resources, "requests", name) === limit;
+}
+
+function amountOf(resources: JsonObject, side: string, name: string): bigint {
+  return quantityNanos(textAt(resources, side, name) ?? "0");
+}

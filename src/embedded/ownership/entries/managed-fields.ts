@@ -1,0 +1,126 @@
+import { compareText } from "../../../core/base/text.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../core/object/json.ts";
+import { EMPTY_SET, type FieldSet } from "../../../core/ownership/fields/field-set.ts";
+import { formatFieldSet, parseFieldSet } from "../../../core/ownership/fields/fields-v1.ts";
+import { timeOf, timeText } from "../../base/time-text.ts";
+import { type Manager, type Managers, managerIdentity, NOBODY } from "./field-manager.ts";
+
+/**
+ * Reads `metadata.managedFields`. Of two entries of one identity the later one counts.
+ * @returns `undefined` when one of the entries cannot be read: then the list says nothing.
+ */
+export function readManagers(managedFields: Json | undefined): Managers | undefined {
+  const managers = new Map<string, Manager>();
+  if (!isJsonList(managedFields)) return managers;
+  for (const entry of managedFields) {
+    const manager = readManager(entry);
+    if (manager === undefined) return undefined;
+    managers.set(managerIdentity(manager), manager);
+  }
+  return managers;
+}
+
+/** Who owns what of a stored object: nobody, when there is none or one of its entries cannot be read. */
+export function managersOf(object: JsonObject | undefined): Managers {
+  return readManagers(valueAt(object, "metadata", "managedFields")) ?? NOBODY;
+}
+
+function readManager(entry: Json): Manager | undefined {
+  const operation = textAt(entry, "operation");
+  const apiVersion = textAt(entry, "apiVersion") ?? "";
+  const isRead = operation === "Apply" || operation === "Update";
+  if (!isRead || apiVersion === "" || textAt(entry, "fieldsType") !== "FieldsV1") return undefined;
+  const fields = fieldsOf(isJsonObject(entry) ? entry["fieldsV1"] : undefined);
+  if (fields === undefined) return undefined;
+  return {
+    name: textAt(entry, "manager") ?? "",
+    operation,
+    subresource: textAt(entry, "subresource") ?? "",
+    apiVersion,
+    seconds: secondsOf(textAt(entry, "time")),
+    fields,
+  };
+}
+
+function fieldsOf(fieldsV1: Json | undefined): FieldSet | undefined {
+  if (fieldsV1 === undefined || fieldsV1 === null) return EMPTY_SET;
+  return isJsonObject(fieldsV1) ? readFields(fieldsV1) : undefined;
+}
+
+function secondsOf(time: string | undefined): number | undefined {
+  const ms = timeOf(time);
+  return ms === undefined ? undefined : Math.floor(ms / 1000);
+}
+
+/** The object with these owners and no others. */
+export function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObject {
+  const before = objectAt(object, "metadata");
+  const { managedFields: _, ...metadata } = before ?? {};
+  if (managers.length > 0) {
+    const managedFields = writeManagers(managers);
+    return { ...object, metadata: { ...metadata, managedFields } };
+  }
+  return before === undefined || !Object.hasOwn(before, "managedFields")
+    ? object
+    : { ...object, metadata };
+}
+
+/** `metadata.managedFields` in the server's order: appliers first, then by time, name, version and subresource. */
+function writeManagers(managers: readonly Manager[]): readonly JsonObject[] {
+  return managers.toSorted(compareManagers).map(formatManager);
+}
+
+function compareManagers(a: Manager, b: Manager): number {
+  return (
+    compareText(a.operation, b.operation) ||
+    (a.seconds ?? 0) - (b.seconds ?? 0) ||
+    compareText(a.name, b.name) ||
+    compareText(a.apiVersion, b.apiVersion) ||
+    compareText(a.subresource, b.subresource)
+  );
+}
+
+function formatManager(manager: Manager): JsonObject {
+  const { name, operation, apiVersion, seconds, fields, subresource } = manager;
+  return {
+    ...(name === "" ? {} : { manager: name }),
+    operation,
+    apiVersion,
+    ...(seconds === undefined ? {} : { time: timeText(seconds * 1000) }),
+    fieldsType: "FieldsV1",
+    fieldsV1: writeFields(fields),
+    ...(subresource === "" ? {} : { subresource }),
+  };
+}
+
+/** Sets and their JSON are immutable, and most entries of an object outlive many writes. */
+const SETS = new WeakMap<JsonObject, FieldSet>();
+const TEXTS = new WeakMap<FieldSet, JsonObject>();
+
+/** The set of a `fieldsV1` value; `undefined` when it cannot be read. */
+function readFields(fieldsV1: JsonObject): FieldSet | undefined {
+  const known = SETS.get(fieldsV1);
+  if (known !== undefined) return known;
+  const parsed = parseFieldSet(fieldsV1);
+  if (!parsed.ok) return undefined;
+  SETS.set(fieldsV1, parsed.value);
+  return parsed.value;
+}
+
+/** The canonical `fieldsV1` value of a set. */
+function writeFields(set: FieldSet): JsonObject {
+  const known = TEXTS.get(set);
+  if (known !== undefined) return known;
+  const fieldsV1 = formatFieldSet(set);
+  TEXTS.set(set, fieldsV1);
+  SETS.set(fieldsV1, set);
+  return fieldsV1;
+}

@@ -1,2 +1,0 @@
-/** Owns what an object held before anybody's ownership of it was known. */
-export const UNKNOWN_MANAGER = "before-first-apply";

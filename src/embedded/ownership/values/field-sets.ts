@@ -1,0 +1,103 @@
+import { isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import {
+  EMPTY_SET,
+  type FieldNode,
+  type FieldSet,
+  isEmptySet,
+} from "../../../core/ownership/fields/field-set.ts";
+import type { Schema } from "../../schema/schema.ts";
+import { fieldTypeOf, isDeduced, itemElement, typeValue } from "./typed-value.ts";
+
+/**
+ * The paths that an applied configuration owns: its leaves, its list items, keys of maps, and what is empty or null. Of an
+ * item that stands twice in its list only the item itself.
+ */
+export function ownedSet(value: Json, schema: Schema | undefined): FieldSet {
+  const typed = typeValue(value, schema);
+  switch (typed.kind) {
+    case "leaf":
+      return EMPTY_SET;
+    case "list":
+      return itemsSet(typed.items, typed.schema);
+    case "map":
+      return fieldsSet(typed.fields, typed.schema);
+  }
+}
+
+function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
+  const nodes = new Map<string, FieldNode>();
+  for (const [name, value] of Object.entries(fields)) {
+    const type = fieldTypeOf(schema, name);
+    const isLeaf = typeValue(value, type.schema).kind === "leaf";
+    const isMember = isLeaf || !type.isDeclared || isNothing(value);
+    const children = isLeaf ? EMPTY_SET : ownedSet(value, type.schema);
+    // An empty list is owned by nobody.
+    if (!isMember && isEmptySet(children)) continue;
+    nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
+  }
+  return nodes.size === 0 ? EMPTY_SET : { nodes };
+}
+
+function itemsSet(items: readonly Json[], list: Schema): FieldSet {
+  const nodes = new Map<string, FieldNode>();
+  for (const item of items) {
+    const found = itemElement(item, list);
+    if (found.kind === "fault") continue;
+    const children = nodes.has(found.text) ? EMPTY_SET : ownedSet(item, list.items);
+    nodes.set(found.text, { element: found.element, isMember: true, children });
+  }
+  return { nodes };
+}
+
+function isNothing(value: Json): boolean {
+  return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
+}
+
+/**
+ * The set with what lies inside of an atomic list or map as that list or map: a CRD may have made it atomic after
+ * managers had taken fields of it.
+ */
+export function fitSet(set: FieldSet, schema: Schema): FieldSet {
+  let isChanged = false;
+  const nodes = new Map<string, FieldNode>();
+  for (const [text, node] of set.nodes) {
+    const fitted = fitNode(node, schemaBelow(schema, node));
+    isChanged ||= fitted !== node;
+    nodes.set(text, fitted);
+  }
+  return isChanged ? { nodes } : set;
+}
+
+function fitNode(node: FieldNode, schema: Schema | undefined): FieldNode {
+  if (schema === undefined || node.children.nodes.size === 0) return node;
+  if (isWhole(schema)) return { element: node.element, isMember: true, children: EMPTY_SET };
+  const children = fitSet(node.children, schema);
+  return children === node.children ? node : { ...node, children };
+}
+
+function isWhole(schema: Schema): boolean {
+  if (schema.type === "array") return schema.listType === "atomic";
+  return schema.type === "object" && schema.isAtomic;
+}
+
+function schemaBelow(schema: Schema, { element }: FieldNode): Schema | undefined {
+  if (isDeduced(schema)) return undefined;
+  return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
+}
+
+/** The set without the members of another one and without all below them. */
+export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
+  if (isEmptySet(excluded)) return set;
+  const nodes = new Map<string, FieldNode>();
+  for (const [text, node] of set.nodes) {
+    const other = excluded.nodes.get(text);
+    if (other === undefined) {
+      nodes.set(text, node);
+      continue;
+    }
+    if (other.isMember) continue;
+    const children = excludePaths(node.children, other.children);
+    if (node.isMember || !isEmptySet(children)) nodes.set(text, { ...node, children });
+  }
+  return { nodes };
+}

@@ -1,0 +1,123 @@
+import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
+import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { notFound } from "../../base/status-error.ts";
+import type { World } from "../../kinds/model/resource.ts";
+import { trackApply } from "../../ownership/tracking.ts";
+import { readApplied } from "../body/object-body.ts";
+import { matchIdentity, missingUid } from "../call/identity.ts";
+import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
+import { findLive, requireLive } from "../call/object-place.ts";
+import { readOptions, type WriteOptions } from "../call/options.ts";
+import { APPLY_PATCH } from "../call/patch-types.ts";
+import { asNew, insertObject, withoutVersion } from "../write/creation.ts";
+import { checkVersion, replaceObject, storeReplacement } from "../write/replacement.ts";
+import { dedupeOwners, isCreatedByUpdate, trackWithinLimits } from "../write/write-rules.ts";
+import { runPatch } from "./patch-formats.ts";
+
+/** Answers a `PATCH` of an object or of its status, of any kind. @throws {StatusError} */
+export function answerPatch(call: ObjectCall, world: World): ObjectAnswer {
+  return call.contentType === APPLY_PATCH ? applyPatch(call, world) : patchObject(call, world);
+}
+
+/** Answers a `PATCH` of the three kinds that start from the live object. @throws {StatusError} */
+function patchObject(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const live = requireLive(call, world);
+  const { next, warnings } = runPatch(live, {
+    call,
+    world,
+    type: call.resource,
+    validation: options.fieldValidation,
+  });
+  return carryWarnings(warnings, () => {
+    const written = replaceObject({ call, world, options, live, next: matchIdentity(next, call) });
+    return { code: 200, body: written.object, warnings: written.warnings };
+  });
+}
+
+/**
+ * Answers a server-side apply; it creates what does not exist.
+ *
+ * @throws {StatusError} 409 for conflicts with other managers.
+ * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
+ */
+function applyPatch(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const { config, warnings } = readApplied(call, {
+    apiVersion: apiVersionOf(call.resource),
+    kind: call.resource.kind,
+    validation: options.fieldValidation,
+  });
+  const live = findLive(call, world);
+  return carryWarnings(warnings, () =>
+    live === undefined
+      ? createApplied(config, { call, world, options })
+      : mergeApplied(config, { call, world, options, live }),
+  );
+}
+
+interface Applying {
+  readonly call: ObjectCall;
+  readonly world: World;
+  readonly options: WriteOptions;
+}
+
+function createApplied(config: JsonObject, { call, world, options }: Applying): ObjectAnswer {
+  const { resource, subresource } = call;
+  // Odd, but so it is: the status of a kind that a replacement creates is created as well.
+  const isCreated = subresource === "" || (subresource === "status" && isCreatedByUpdate(resource));
+  if (!isCreated) throw notFound(resource, call.name);
+  const tracked = trackWithinLimits(config, () =>
+    trackApply({
+      live: undefined,
+      config,
+      manager: options.manager,
+      force: options.force,
+      subresource,
+      resource,
+      now: world.now(),
+    }),
+  );
+  const next = matchIdentity(withoutVersion(tracked), call);
+  const uid = textAt(config, "metadata", "uid") ?? "";
+  if (uid !== "") throw missingUid(call, uid);
+  const created = insertObject(resource.strategy.setDefaults(asNew(next)), {
+    call,
+    world,
+    isDryRun: options.isDryRun,
+  });
+  return { code: 201, body: created.object, warnings: created.warnings };
+}
+
+function mergeApplied(
+  config: JsonObject,
+  { call, world, options, live }: Applying & { live: JsonObject },
+): ObjectAnswer {
+  const { resource, subresource } = call;
+  const tracked = trackWithinLimits(config, () =>
+    trackApply({
+      live,
+      config,
+      manager: options.manager,
+      force: options.force,
+      subresource,
+      resource,
+      now: world.now(),
+    }),
+  );
+  const { object: next, warnings } = dedupeOwners(matchIdentity(withoutLink(tracked), call));
+  checkVersion({ call, world, options, live, next });
+  const written = storeReplacement({
+    call,
+    world,
+    options,
+    live,
+    next: resource.strategy.setDefaults(next),
+  });
+  return { code: 200, body: written.object, warnings: [...warnings, ...written.warnings] };
+}
+
+function withoutLink(object: JsonObject): JsonObject {
+  const { selfLink: _, ...metadata } = objectAt(object, "metadata") ?? {};
+  return { ...object, metadata };
+}

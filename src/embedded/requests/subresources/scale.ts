@@ -1,0 +1,217 @@
+import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
+import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { invalidObject } from "../../base/invalid-object.ts";
+import { internalError, methodNotAllowed, serverFault } from "../../base/status-error.ts";
+import type { Resource, World } from "../../kinds/model/resource.ts";
+import { withReplicas } from "../../ownership/scale-tracking.ts";
+import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
+import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
+import { bodyTypeOf } from "../body/body-type.ts";
+import { decodeFields, decodeObjectBody, readApplied } from "../body/object-body.ts";
+import { checkUid, matchIdentity } from "../call/identity.ts";
+import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
+import { requireLive } from "../call/object-place.ts";
+import { readOptions, type WriteOptions } from "../call/options.ts";
+import { APPLY_PATCH } from "../call/patch-types.ts";
+import { runPatch } from "../patch/patch-formats.ts";
+import type { Written } from "../write/creation.ts";
+import { checkVersion, storeReplacement } from "../write/replacement.ts";
+
+/** Answers a request about the `scale` of an object. @throws {StatusError} */
+export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
+  switch (call.verb) {
+    case "get":
+      return readScale(call, world);
+    case "update":
+      return updateScale(call, world);
+    case "patch":
+      return call.contentType === APPLY_PATCH ? applyScale(call, world) : patchScale(call, world);
+    case "list":
+    case "create":
+    case "delete":
+    case "deletecollection":
+      throw methodNotAllowed();
+  }
+}
+
+function readScale(call: ObjectCall, world: World): ObjectAnswer {
+  const live = requireLive(call, world);
+  const path = call.resource.scale?.specReplicas ?? [];
+  if (call.resource.isCustom && valueAt(live, ...path) === undefined) {
+    throw serverFault(`the spec replicas field ".${path.join(".")}" does not exist`);
+  }
+  return { code: 200, body: scaleOf(live, call.resource), warnings: [] };
+}
+
+function updateScale(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "UpdateOptions");
+  const { object, warnings } = decodeObjectBody(call, {
+    type: bodyTypeOf(SCALE),
+    validation: options.fieldValidation,
+    catalogue: world.catalogue,
+  });
+  const scale = matchIdentity(object, call);
+  const live = requireLive(call, world);
+  checkUid(call, { uid: textAt(scale, "metadata", "uid") ?? "", live });
+  return carryWarnings(warnings, () =>
+    answerWith(writeScale(scale, { call, world, options, live }), call),
+  );
+}
+
+function patchScale(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const live = requireLive(call, world);
+  const { next, warnings } = runPatch(scaleOf(live, call.resource), {
+    call,
+    world,
+    type: bodyTypeOf(SCALE),
+    validation: options.fieldValidation,
+  });
+  const scale = matchIdentity(next, call);
+  return carryWarnings(warnings, () =>
+    answerWith(writeScale(scale, { call, world, options, live }), call),
+  );
+}
+
+function applyScale(call: ObjectCall, world: World): ObjectAnswer {
+  const options = readOptions(call, "PatchOptions");
+  const { config, warnings } = readApplied(call, {
+    apiVersion: apiVersionOf(SCALE),
+    kind: SCALE.kind,
+    validation: options.fieldValidation,
+  });
+  const live = requireLive(call, world);
+  checkApplied(config, call);
+  return carryWarnings(warnings, () =>
+    answerWith(applyToScale(config, { call, world, options, live }), call),
+  );
+}
+
+function checkApplied(config: JsonObject, { name }: ObjectCall): void {
+  const { unknownFields } = decodeFields(config, bodyTypeOf(SCALE).schema);
+  if (unknownFields.length === 0) return;
+  const namespace = textAt(config, "metadata", "namespace") ?? "";
+  const faults = unknownFields.map((field) => `.${field}: field not declared in schema`);
+  throw internalError(
+    `failed to create typed patch object (${namespace}/${name}; autoscaling/v1, Kind=Scale): ${faults.join("\n")}`,
+  );
+}
+
+function answerWith({ object, warnings }: Written, { resource }: ObjectCall): ObjectAnswer {
+  return { code: 200, body: scaleOf(object, resource), warnings };
+}
+
+/** The `Scale` of an object: how many of it there should be and are. A number of 0 that should be is left out. */
+function scaleOf(object: JsonObject, resource: Resource): JsonObject {
+  const paths = resource.scale;
+  const wanted = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
+  const actual = valueAt(object, ...(paths?.statusReplicas ?? [])) ?? 0;
+  const selector = selectorOf(object, resource);
+  const metadata = objectAt(object, "metadata") ?? {};
+  const fields = ["name", "namespace", "uid", "resourceVersion", "creationTimestamp"];
+  return {
+    kind: "Scale",
+    apiVersion: "autoscaling/v1",
+    metadata: Object.fromEntries(
+      fields.flatMap((field) => {
+        const value = metadata[field];
+        return value === undefined ? [] : [[field, value]];
+      }),
+    ),
+    spec: wanted === 0 ? {} : { replicas: wanted },
+    status: { replicas: actual, ...(selector === "" ? {} : { selector }) },
+  };
+}
+
+/** The label selector as text: `app=web,tier in (a,b)`; empty when there is none. */
+function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
+  const path = scale?.selector ?? [];
+  const selector = path.length === 0 ? undefined : valueAt(object, ...path);
+  if (typeof selector === "string") return selector;
+  return kind === "ReplicationController" ? labelsText(selector, "") : selectorText(selector, "");
+}
+
+/** A write to the scale of an object. */
+interface Scaling {
+  readonly call: ObjectCall;
+  readonly world: World;
+  readonly options: WriteOptions;
+  /** The object that is scaled. */
+  readonly live: JsonObject;
+}
+
+/** The type of a scale. */
+const SCALE = { group: "autoscaling", version: "v1", kind: "Scale" };
+
+/**
+ * Gives an object the number of replicas that a replaced or patched `Scale` says.
+ *
+ * @returns the scaled object.
+ */
+function writeScale(scale: JsonObject, scaling: Scaling): Written {
+  const { call, world, options, live } = scaling;
+  const { resource, subresource } = call;
+  const replicas = numberAt(scale, "spec", "replicas") ?? 0;
+  checkReplicas(replicas, call);
+  const based = basedOn(live, textAt(scale, "metadata", "resourceVersion") ?? "");
+  checkVersion({ ...scaling, next: based });
+  const next = trackUpdate({
+    live,
+    next: withReplicas(live, resource, replicas),
+    manager: options.manager,
+    subresource,
+    resource,
+    now: world.now(),
+  });
+  return storeReplacement({ ...scaling, next });
+}
+
+/** Gives an object the number of an applied `Scale`: an applied configuration with nothing else in it. */
+function applyToScale(config: JsonObject, scaling: Scaling): Written {
+  const { call, world, options, live } = scaling;
+  const { resource, subresource } = call;
+  const replicas = numberAt(config, "spec", "replicas");
+  checkReplicas(replicas ?? 0, call);
+  matchIdentity(config, call);
+  checkVersion({
+    ...scaling,
+    next: basedOn(live, textAt(config, "metadata", "resourceVersion") ?? ""),
+  });
+  const bare = {
+    apiVersion: apiVersionOf(resource),
+    kind: resource.kind,
+    metadata: config["metadata"] ?? {},
+  };
+  const next = trackApply({
+    live,
+    config: replicas === undefined ? bare : withReplicas(bare, resource, replicas),
+    manager: options.manager,
+    force: options.force,
+    subresource,
+    resource,
+    now: world.now(),
+  });
+  return storeReplacement({ ...scaling, next });
+}
+
+/** @throws {StatusError} 422 for a negative number. */
+function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
+  if (replicas >= 0) return;
+  const value = replicas;
+  if (resource.isCustom) {
+    const field = `.${(resource.scale?.specReplicas ?? []).join(".")}`;
+    throw invalidObject({ group: resource.group, kind: resource.kind, name }, [
+      { kind: "invalid", field, value, detail: "should be a non-negative integer" },
+    ]);
+  }
+  const detail = "must be greater than or equal to 0";
+  throw invalidObject({ ...SCALE, name }, [
+    { kind: "invalid", field: "spec.replicas", value, detail },
+  ]);
+}
+
+/** The object as based on the version that a scale names, or on the live one when it names none. */
+function basedOn(live: JsonObject, resourceVersion: string): JsonObject {
+  if (resourceVersion === "") return live;
+  return { ...live, metadata: { ...objectAt(live, "metadata"), resourceVersion } };
+}

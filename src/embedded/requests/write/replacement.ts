@@ -1,0 +1,255 @@
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../core/object/json.ts";
+import { isTerminating } from "../../../core/object/live-object.ts";
+import type { Fault } from "../../base/fault.ts";
+import { invalidObject } from "../../base/invalid-object.ts";
+import { groupKind, internalError, outdated } from "../../base/status-error.ts";
+import type { Resource, Strategy, World } from "../../kinds/model/resource.ts";
+import { trackUpdate } from "../../ownership/tracking.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import { placeOf } from "../call/object-place.ts";
+import type { WriteOptions } from "../call/options.ts";
+import { versionFault } from "../call/resource-version.ts";
+import { mayGo } from "../delete/deletion-rules.ts";
+import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
+import type { Written } from "./creation.ts";
+import { dedupeOwners, isUnconditional, trackWithinLimits, writeWarnings } from "./write-rules.ts";
+
+/** An object on its way to replace the live one. */
+interface Replacement {
+  readonly call: ObjectCall;
+  readonly world: World;
+  readonly options: WriteOptions;
+  readonly live: JsonObject;
+  readonly next: JsonObject;
+  /** In place of that of the kind, for subresources that write what others may not. */
+  readonly prepare?: Strategy["prepareUpdate"];
+}
+
+/**
+ * Puts an object in the place of the live one, for updates and patches of any kind but apply.
+ *
+ * @throws {StatusError} 409 when `next` carries another resourceVersion than the live object, 422 for faults.
+ */
+export function replaceObject(replacement: Replacement): Written {
+  const { call, world, options, live } = replacement;
+  const { resource, subresource } = call;
+  checkVersion(replacement);
+  const { object, warnings } = dedupeOwners(replacement.next);
+  const filled = withManagers(resource.strategy.setDefaults(object), object);
+  const next = resetFields(filled, live, call);
+  const tracked = trackWithinLimits(next, () =>
+    trackUpdate({
+      live,
+      next,
+      manager: options.manager,
+      subresource,
+      resource,
+      now: world.now(),
+    }),
+  );
+  const written = storeReplacement({ ...replacement, next: tracked });
+  return { object: written.object, warnings: [...warnings, ...written.warnings] };
+}
+
+/**
+ * As `replaceObject`, for an object whose managedFields are settled.
+ *
+ * @returns the object as it is stored now; as it would be in a dry run.
+ */
+export function storeReplacement(replacement: Replacement): Written {
+  const { call, world, options, live } = replacement;
+  const { resource } = call;
+  const { strategy } = resource;
+  const isCustomStatus = resource.isCustom && call.subresource === "status";
+  const own = resetFields(replacement.next, live, call);
+  const reset = isCustomStatus ? resetStatusMetadata(own, live) : own;
+  const prepare = replacement.prepare ?? strategy.prepareUpdate;
+  const whole = withSystemFields(reset, live);
+  const prepared = prepare(whole, live, world);
+  const settled = prepared === whole ? whole : strategy.setDefaults(prepared);
+  const next = nextGeneration(settled, { live, call });
+  const faults = updateFaults(next, replacement);
+  if (faults.length > 0) throw invalidObject({ ...resource, name: call.name }, faults);
+  const warnings = writeWarnings(next, live, call);
+  if (isSameButTimes(next, live)) return { object: live, warnings };
+  if (options.isDryRun) return { object: next, warnings };
+  if (isTerminating(next) && mayGo(next)) {
+    world.store.remove(placeOf(call));
+    return { object: next, warnings };
+  }
+  return { object: world.store.put(placeOf(call), next), warnings };
+}
+
+function updateFaults(next: JsonObject, { call, world, live }: Replacement): readonly Fault[] {
+  const { resource, subresource } = call;
+  const { strategy } = resource;
+  const faults = strategy.validate(next, world);
+  const isCustomStatus = resource.isCustom && subresource === "status";
+  return [
+    ...checkMetadataUpdate(next, live, call),
+    ...(isCustomStatus ? faults.map(asOfStatus) : faults),
+    ...strategy.validateUpdate(next, live),
+  ];
+}
+
+/** The status of a custom object is checked by itself, and the texts name its fields from there. */
+function asOfStatus(fault: Fault): Fault {
+  return { ...fault, detail: fault.detail.replace(/^status\.?(?=\S* in body )/, "") };
+}
+
+/** An empty list of managers says something, so it must outlive the defaults, which drop empty lists. */
+function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
+  const managedFields = valueAt(metadata, "managedFields");
+  if (!isJsonEqual(managedFields, [])) return filled;
+  return { ...filled, metadata: { ...objectAt(filled, "metadata"), managedFields: [] } };
+}
+
+/** @throws {StatusError} 409 when the object is based on another version than the live one. */
+export function checkVersion({ call, live, next }: Replacement): void {
+  const { resource, name } = call;
+  const based = textAt(next, "metadata", "resourceVersion") ?? "";
+  const wrong = versionFault(based);
+  if (wrong !== undefined) throw internalError(wrong);
+  if (based === "" || based === "0") {
+    if (isUnconditional(resource)) return;
+    throw invalidObject({ group: resource.group, kind: resource.plural, name }, [
+      {
+        kind: "invalid",
+        field: "metadata.resourceVersion",
+        value: 0,
+        detail: "must be specified for an update",
+      },
+    ]);
+  }
+  if (based !== textAt(live, "metadata", "resourceVersion")) throw outdated(resource, name);
+}
+
+/** Keeps what only the server says about an object. What a caller may not change is judged afterwards. */
+function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const metadata = objectAt(next, "metadata") ?? {};
+  const kept = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
+    (field) => Object.hasOwn(was, field) && isAbsent(metadata[field]),
+  );
+  const forced = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
+  const { generation: _generation, ...rest } = metadata;
+  const own = Object.fromEntries(
+    [...kept, ...forced].flatMap((field) => {
+      const value = was[field];
+      return value === undefined ? [] : [[field, value]];
+    }),
+  );
+  return { ...next, metadata: { ...rest, ...own } };
+}
+
+function isAbsent(value: JsonObject[string] | undefined): boolean {
+  return value === undefined || value === null || value === "";
+}
+
+/** Fields of `metadata` that a write to `status` does not change, for kinds of which it changes any. */
+const KEPT_BY_STATUS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["Deployment.apps", ["labels"]],
+  ["Pod", ["ownerReferences"]],
+]);
+
+/** All that a user may write into `metadata`. */
+const ALL_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
+
+/**
+ * The object with what this path does not write as it is live: `status` on the object's own path, all but `status` on the
+ * path of its status.
+ */
+function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
+  const { resource, subresource } = call;
+  if (subresource === "status") {
+    const metadata = statusMetadata(next, live, call);
+    return withField({ ...live, metadata }, "status", next["status"]);
+  }
+  const hasStatus = resource.subresources.some(({ name }) => name === "status");
+  return hasStatus ? withField(next, "status", live["status"]) : next;
+}
+
+function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const kept = resource.isCustom ? [] : (KEPT_BY_STATUS.get(groupKind(resource)) ?? []);
+  return kept.reduce<JsonObject>(
+    (metadata, field) => withField(metadata, field, was[field]),
+    objectAt(next, "metadata") ?? {},
+  );
+}
+
+/** Custom resources: metadata counts for managedFields, but is not stored. */
+function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
+  const was = objectAt(live, "metadata") ?? {};
+  const metadata = ALL_METADATA.reduce<JsonObject>(
+    (done, field) => withField(done, field, was[field]),
+    objectAt(next, "metadata") ?? {},
+  );
+  return { ...next, metadata };
+}
+
+/** A copy with another value of one field; without the field for `undefined`. */
+function withField(object: JsonObject, field: string, value: Json | undefined): JsonObject {
+  if (value !== undefined) return { ...object, [field]: value };
+  const { [field]: _, ...rest } = object;
+  return rest;
+}
+
+/** The object with a generation of one more when its wanted state has changed. A write to its status never does that. */
+function nextGeneration(
+  next: JsonObject,
+  { live, call }: { live: JsonObject; call: ObjectCall },
+): JsonObject {
+  if (call.subresource === "status" || !isNewState(next, live, call.resource)) return next;
+  const generation = (numberAt(live, "metadata", "generation") ?? 0) + 1;
+  return { ...next, metadata: { ...objectAt(next, "metadata"), generation } };
+}
+
+function isNewState(next: JsonObject, live: JsonObject, resource: Resource): boolean {
+  const { generation } = resource.strategy;
+  if (generation === "none") return false;
+  const hasStatus = resource.subresources.some(({ name }) => name === "status");
+  if (!isJsonEqual(wantedState(next, hasStatus), wantedState(live, hasStatus))) return true;
+  return (
+    generation === "spec-and-annotations" && !isJsonEqual(annotationsOf(next), annotationsOf(live))
+  );
+}
+
+function wantedState(object: JsonObject, hasStatus: boolean): JsonObject {
+  const { apiVersion: _version, kind: _kind, metadata: _metadata, ...state } = object;
+  if (!hasStatus) return state;
+  const { status: _status, ...wanted } = state;
+  return wanted;
+}
+
+function annotationsOf(object: JsonObject): JsonObject {
+  return objectAt(object, "metadata", "annotations") ?? {};
+}
+
+/** Whether two objects are equal but for the times of their managedFields, which alone are no reason to write. */
+function isSameButTimes(a: JsonObject, b: JsonObject): boolean {
+  const { metadata: aMetadata, ...aRest } = a;
+  const { metadata: bMetadata, ...bRest } = b;
+  if (!isJsonEqual(aRest, bRest)) return false;
+  const { managedFields: _a, ...aOwn } = objectAt(a, "metadata") ?? {};
+  const { managedFields: _b, ...bOwn } = objectAt(b, "metadata") ?? {};
+  return isJsonEqual(aOwn, bOwn) && isJsonEqual(entriesOf(aMetadata), entriesOf(bMetadata));
+}
+
+function entriesOf(metadata: Json | undefined): readonly Json[] {
+  return listAt(metadata, "managedFields").map((entry) => {
+    if (!isJsonObject(entry)) return entry;
+    const { time: _, ...rest } = entry;
+    return rest;
+  });
+}

@@ -1,0 +1,111 @@
+import {
+  canonicalText,
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../core/object/json.ts";
+import { groupKind } from "../../base/status-error.ts";
+import type { Resource } from "../../kinds/model/resource.ts";
+import { withinTime } from "../../kinds/model/time-limit.ts";
+import { checkSize } from "../body/parsed-body.ts";
+import type { ObjectCall } from "../call/object-call.ts";
+import type { Written } from "./creation.ts";
+
+/** Kinds that a `PUT` or an apply to a free name creates. */
+const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
+  "Endpoints",
+  "Event",
+  "Event.events.k8s.io",
+  "Service",
+  "Lease.coordination.k8s.io",
+  "LimitRange",
+  "RuntimeClass.node.k8s.io",
+  "Role.rbac.authorization.k8s.io",
+  "RoleBinding.rbac.authorization.k8s.io",
+  "ClusterRole.rbac.authorization.k8s.io",
+  "ClusterRoleBinding.rbac.authorization.k8s.io",
+]);
+
+/** Built-in kinds whose replacement must carry a resourceVersion, as that of every custom resource. */
+const GUARDED: ReadonlySet<string> = new Set([
+  "APIService.apiregistration.k8s.io",
+  "CustomResourceDefinition.apiextensions.k8s.io",
+  "Lease.coordination.k8s.io",
+  "PodDisruptionBudget.policy",
+  "RuntimeClass.node.k8s.io",
+]);
+
+/** Whether a `PUT` of an object that does not exist creates it. */
+export function isCreatedByUpdate(resource: Resource): boolean {
+  return CREATED_BY_UPDATE.has(groupKind(resource));
+}
+
+/** Whether an object may be replaced without saying which version of it was read. */
+export function isUnconditional(resource: Resource): boolean {
+  return !resource.isCustom && !GUARDED.has(groupKind(resource));
+}
+
+/** Drops owner references that are written twice, with the warning that the server gives. */
+export function dedupeOwners(object: JsonObject): Written {
+  const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
+  if (owners.length < 2) return { object, warnings: [] };
+  const seen = new Set<string>();
+  const repeated: string[] = [];
+  const kept = owners.filter((owner) => {
+    const text = canonicalText(owner);
+    if (!seen.has(text)) {
+      seen.add(text);
+      return true;
+    }
+    repeated.push(textAt(owner, "uid") ?? "");
+    return false;
+  });
+  if (repeated.length === 0) return { object, warnings: [] };
+  const uids = [...new Set(repeated)].join(", ");
+  return {
+    object: { ...object, metadata: { ...objectAt(object, "metadata"), ownerReferences: kept } },
+    warnings: [
+      `.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
+    ],
+  };
+}
+
+/** What a write that is allowed is warned of. @param live - `undefined` for a create. */
+export function writeWarnings(
+  next: JsonObject,
+  live: JsonObject | undefined,
+  { resource, subresource }: ObjectCall,
+): readonly string[] {
+  const { strategy } = resource;
+  const ofKind = subresource === "status" ? [] : (strategy.warn?.(next, live) ?? []);
+  return [...finalizerWarnings(next, live, resource), ...ofKind];
+}
+
+/** Finalizers without a domain; most built-in kinds refuse them. */
+function finalizerWarnings(
+  next: JsonObject,
+  live: JsonObject | undefined,
+  resource: Resource,
+): readonly string[] {
+  if (!resource.isCustom) return [];
+  const held = textsAt(live, "metadata", "finalizers");
+  return textsAt(next, "metadata", "finalizers")
+    .filter((name) => !held.includes(name))
+    .filter((name) => !name.includes("/") && name !== "orphan" && name !== "foregroundDeletion")
+    .map(
+      (name) =>
+        `metadata.finalizers: ${JSON.stringify(name)}: prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers`,
+    );
+}
+
+/**
+ * Runs `track`, which finds the owners of all fields of an object.
+ * @throws {StatusError} 500 for an object that is far too large, 504 when it takes too long; what `track` throws.
+ */
+export function trackWithinLimits(object: JsonObject, track: () => JsonObject): JsonObject {
+  checkSize(object);
+  return withinTime(track);
+}

@@ -1,0 +1,162 @@
+import {
+  canonicalText,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+} from "../../../core/object/json.ts";
+import type { Fault } from "../../base/fault.ts";
+import { childPath } from "../child-path.ts";
+import type { Schema } from "../schema.ts";
+import { checkValue } from "./value-checks.ts";
+
+/** With one of these the server does not go on to the CEL rules. */
+const BLOCKING: ReadonlySet<Fault["kind"]> = new Set<Fault["kind"]>([
+  "not-supported",
+  "required",
+  "too-long",
+  "too-many",
+  "type-invalid",
+]);
+
+const NOT_CHECKED: Fault = {
+  kind: "invalid",
+  field: "<nil>",
+  value: null,
+  detail:
+    "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
+};
+
+/**
+ * Checks an object of a custom kind against its schema, in the words and the order of the server; among the fields of an object, whose
+ * order is by chance there, in that of the schema. CEL rules (`x-kubernetes-validations`) are not evaluated.
+ * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ */
+export function checkValues(object: JsonObject, schema: Schema): readonly Fault[] {
+  const faults = [
+    ...checkValue(object, schema, "").faults,
+    ...checkEmbedded(object, schema, ""),
+    ...checkListKeys(object, schema, ""),
+  ];
+  const isBlocked = faults.some((fault) => BLOCKING.has(fault.kind)) && hasExpressions(schema);
+  return isBlocked ? [...faults, NOT_CHECKED] : faults;
+}
+
+/** Metadata is a type of Go, not of the CRD, so this walks a tree. */
+function hasExpressions(schema: Schema): boolean {
+  if (schema.go !== undefined) return false;
+  if (listAt(schema.rules, "x-kubernetes-validations").some(isJsonObject)) return true;
+  const inner = [...schema.properties.values(), schema.values, schema.items];
+  return inner.some((each) => each !== undefined && hasExpressions(each));
+}
+
+const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
+const KIND_LENGTH_MAX = 63;
+const KIND_DETAIL =
+  "may have mixed case, but should otherwise match: a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
+  "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
+
+/** Whole objects inside an object need an apiVersion and a kind. Their metadata is not checked. */
+function checkEmbedded(value: Json, schema: Schema, path: string): readonly Fault[] {
+  if (schema.go !== undefined) return [];
+  if (isJsonList(value)) {
+    const { items } = schema;
+    if (items === undefined) return [];
+    return value.flatMap((item, index) => checkEmbedded(item, items, `${path}[${index}]`));
+  }
+  if (!isJsonObject(value)) return [];
+  const inner = Object.entries(value).flatMap(([name, each]) => {
+    const field = schema.properties.get(name);
+    if (field !== undefined) return checkEmbedded(each, field, childPath(path, name));
+    return schema.values === undefined
+      ? []
+      : checkEmbedded(each, schema.values, `${path}[${name}]`);
+  });
+  return schema.isEmbeddedObject ? [...checkTypeFields(value, path), ...inner] : inner;
+}
+
+function checkTypeFields(object: JsonObject, path: string): readonly Fault[] {
+  const fields = ["apiVersion", "kind"] as const;
+  const missing = fields.filter((name) => !Object.hasOwn(object, name));
+  return [
+    ...missing.map((name): Fault => ({ kind: "required", field: `${path}.${name}`, detail: "" })),
+    ...fields.flatMap((name) => {
+      const value = object[name];
+      const detail = typeof value === "string" ? detailOf(name, value) : undefined;
+      const field = `${path}.${name}`;
+      return value === undefined || detail === undefined
+        ? []
+        : [{ kind: "invalid", field, value, detail } as const];
+    }),
+  ];
+}
+
+function detailOf(name: "apiVersion" | "kind", value: string): string | undefined {
+  if (value === "") return "must not be empty";
+  if (name === "kind") {
+    const isGood = KIND.test(value.toLowerCase()) && value.length <= KIND_LENGTH_MAX;
+    return isGood ? undefined : KIND_DETAIL;
+  }
+  return value.split("/").length > 2 ? `unexpected GroupVersion string: ${value}` : undefined;
+}
+
+/** Items of sets and keys of the items of maps must differ; each value that repeats is told once. */
+function checkListKeys(value: Json, schema: Schema, path: string): readonly Fault[] {
+  if (schema.go !== undefined) return [];
+  if (isJsonList(value)) return checkList(value, schema, path);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([name, each]) => {
+    const field = schema.properties.get(name);
+    if (field !== undefined) return checkListKeys(each, field, childPath(path, name));
+    return schema.values === undefined
+      ? []
+      : checkListKeys(each, schema.values, `${path}[${name}]`);
+  });
+}
+
+function checkList(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
+  const { items } = schema;
+  const own = ownFaults(list, schema, path);
+  if (items === undefined) return own;
+  return [
+    ...own,
+    ...list.flatMap((item, index) => checkListKeys(item, items, `${path}[${index}]`)),
+  ];
+}
+
+function ownFaults(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
+  if (schema.listType === "set") return repeatedIn(list, path);
+  if (schema.listType !== "map") return [];
+  const wrong = list.findIndex((item) => item !== null && !isJsonObject(item));
+  const item = list[wrong];
+  if (item !== undefined) {
+    const detail = "must be an object for an array of list-type map";
+    return [{ kind: "invalid", field: `${path}[${wrong}]`, value: item, detail }];
+  }
+  return repeatedIn(
+    list.map((each) => keysOf(each, schema.mapKeys)),
+    path,
+  );
+}
+
+function keysOf(item: Json, mapKeys: readonly string[]): JsonObject {
+  if (!isJsonObject(item)) return {};
+  return Object.fromEntries(
+    mapKeys.flatMap((key) => {
+      const value = item[key];
+      return value === undefined ? [] : [[key, value]];
+    }),
+  );
+}
+
+function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {
+  const times = new Map<string, number>();
+  return values.flatMap((value, index) => {
+    const text = canonicalText(value);
+    const seen = times.get(text) ?? 0;
+    times.set(text, seen + 1);
+    const field = `${path}[${index}]`;
+    return seen === 1 ? [{ kind: "duplicate", field, value, detail: "" } as const] : [];
+  });
+}
