@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -5,22 +6,33 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "../../core/adopt/adoption.ts";
-import { findGoal, isObjectLost, judgeRender } from "../../core/adopt/built/proof.ts";
-import { lineOfEdit, type SourceEdit } from "../../core/adopt/built/source-edit.ts";
+import { overlayEdits, ownFilesOf } from "../../core/adopt/built/overlay.ts";
+import {
+  type FieldGoal,
+  findGoal,
+  isObjectLost,
+  judgeRender,
+} from "../../core/adopt/built/proof.ts";
+import {
+  lineOfEdit,
+  type SourceEdit,
+  type SourceText,
+} from "../../core/adopt/built/source-edit.ts";
+import { type ChartValues, valuesEdits } from "../../core/adopt/built/values.ts";
 import { findUnadoptable, type LocatedDrift } from "../../core/adopt/eligibility.ts";
 import { groupBy } from "../../core/base/group-by.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifest/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifest/files/source-tree.ts";
 import type { WrittenManifest } from "../../core/manifest/manifest.ts";
+import { parseJsonText } from "../../core/object/json-text.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { selectSource } from "../render/files.ts";
 import { openSourceCache } from "../render/source-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { describeCheckOut } from "../source/checkout-options.ts";
+import { describeCheckOut } from "../source/checkout.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { Draft } from "./draft.ts";
-import { guessOverlayEdits, guessValuesEdits, type Repository } from "./editors.ts";
-import { Sharing } from "./sharing.ts";
+import { Sharing, valuesPath } from "./sharing.ts";
 
 const TRIALS_PER_FIELD_MAX = 12;
 /** No render starts after this long. */
@@ -171,4 +183,78 @@ class EditSearch<D extends AdoptableDrift> {
     }
     return reason;
   }
+}
+
+/** The edits to try for a field, or why the build has no file that may be edited. */
+type Guesses = Generator<SourceEdit> | UnadoptedReason;
+
+interface Repository {
+  readonly draft: Draft;
+  readonly sharing: Sharing;
+  readonly valuesFiles: readonly string[];
+}
+
+async function guessOverlayEdits(
+  goal: FieldGoal,
+  { path }: SelectedFile,
+  { draft, sharing }: Repository,
+): Promise<Guesses> {
+  if (sharing.isBuildShared(path)) return "shared-base";
+  const overlay = await draft.open(path);
+  if (overlay === undefined) return "no-file";
+  const files: SourceText[] = [];
+  for (const own of ownFilesOf(overlay)) {
+    const file = sharing.isFileShared(own, path) ? undefined : await draft.open(own);
+    if (file !== undefined) files.push(file);
+  }
+  return overlayEdits(goal, overlay, files);
+}
+
+async function guessValuesEdits(
+  goal: FieldGoal,
+  chart: SelectedFile,
+  repository: Repository,
+): Promise<Guesses> {
+  const file = await findValuesFile(chart.path, repository);
+  if (file === undefined) return "no-values-file";
+  const values = await readValues(chart, repository.draft);
+  return values === undefined ? "render-failed" : valuesEdits(goal, file, values);
+}
+
+/** The last file that is the stack's own and not encrypted. A chart's defaults count only if nothing else uses them. */
+async function findValuesFile(
+  chart: string,
+  { draft, sharing, valuesFiles }: Repository,
+): Promise<SourceText | undefined> {
+  const folder = folderOf(chart);
+  const defaults = posix.join(folder, "values.yaml");
+  const listed = valuesFiles.map((written) => valuesPath(folder, written));
+  const hasOtherEnvironments = [...draft.entries.keys()].some(
+    (path) =>
+      folderOf(path) === folder &&
+      /values[^/]*\.ya?ml$/.test(path) &&
+      path !== defaults &&
+      !listed.includes(path),
+  );
+  for (const path of listed.length === 0 ? [defaults] : listed.toReversed()) {
+    const isShared =
+      sharing.isFileShared(path, chart) ||
+      (path === defaults && (hasOtherEnvironments || sharing.isBuildShared(chart)));
+    const file = isShared ? undefined : await draft.open(path);
+    if (file !== undefined) return file;
+  }
+  return undefined;
+}
+
+/** An extra template makes Helm print the merged values, which include the defaults of downloaded dependencies. */
+async function readValues(chart: SelectedFile, draft: Draft): Promise<ChartValues | undefined> {
+  const path = posix.join(folderOf(chart.path), "templates/zz-lockstep-values.yaml");
+  const { files } = await draft.run([chart], {
+    path,
+    text: "values: {{ toJson .Values | b64enc }}\n",
+  });
+  const output = files.find((each) => each.path === path);
+  const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
+  const parsed = parseJsonText(Buffer.from(encoded, "base64").toString());
+  return parsed && { merged: parsed.value, hasSecrets: output?.secrets !== undefined };
 }

@@ -1,6 +1,5 @@
-import type { Suspension } from "../../core/inventory/suspension.ts";
+import { type Suspension, withRevision } from "../../core/inventory/stack-parent.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { withRevision } from "../state/content.ts";
 
 /**
  * Notes in the stack's parent that a person holds the stack still, or does so no more (`undefined`). Whoever holds the stack

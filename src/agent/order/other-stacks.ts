@@ -3,13 +3,13 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liveness.ts";
 import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import { readStatus } from "../../core/inventory/status-text.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { Dependency } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "../siblings/registry.ts";
-import { readStatus } from "../state/content.ts";
 
 /** Reads the state of the other stacks in the configuration, whichever process leads them. */
 export class OtherStacks {

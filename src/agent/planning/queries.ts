@@ -9,12 +9,12 @@ import type { Siblings } from "../siblings/siblings.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import {
+  answerDependents,
   type ClusterQuery,
   type Query,
   type QueryAnswer,
   queryCluster,
 } from "./cluster-queries.ts";
-import { answerDependents } from "./dependents.ts";
 
 /** More reads than this are sent as one batch, which the adapter may answer with a LIST. */
 const SINGLE_READS_MAX = 16;

@@ -1,37 +1,37 @@
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, SourceError } from "../../core/base/errors.ts";
-import { type Problem } from "../../core/base/problem.ts";
-import { type StackConfig } from "../../core/config/agent-config.ts";
+import type { Problem } from "../../core/base/problem.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Review, reviewPlan } from "../../core/diff/review.ts";
-import { type StackStatus } from "../../core/documents/status-document.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import { withPlaceholders } from "../../core/inputs/placeholders.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
-import { type Manifest } from "../../core/manifest/manifest.ts";
-import { type Desired } from "../../core/plan/model/look.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
 import { Comparison } from "../../core/previews/comparison.ts";
 import { reviewPullRequest } from "../../core/previews/disclosure.ts";
 import { describeRef } from "../../core/source/ref.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
-import { type ForgePort } from "../../ports/forge-port.ts";
-import { type LedgerPort } from "../../ports/ledger-port.ts";
-import { type PreviewForge } from "../../ports/preview-forge.ts";
-import { type Renderer } from "../../ports/renderer.ts";
-import { type SourcePort } from "../../ports/source-port.ts";
+import type { ForgePort } from "../../ports/forge-port.ts";
+import type { LedgerPort } from "../../ports/ledger-port.ts";
+import type { PreviewForge } from "../../ports/preview-forge.ts";
+import type { Renderer } from "../../ports/renderer.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import { addDiffs } from "../planning/diffs.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { selectSource } from "../render/files.ts";
 import { readInputKeys } from "../render/outputs.ts";
 import { openSourceCache } from "../render/source-cache.ts";
-import { type StackSetup } from "../runtime/setup.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { StackRegistry } from "../siblings/registry.ts";
 import {
   type CheckedOut,
   type CheckOut,
   type CheckOutOptions,
   checkOut,
+  describeCheckOut,
   readManifests,
 } from "../source/checkout.ts";
-import { describeCheckOut } from "../source/checkout-options.ts";
 
 /** A preview leaves most of the connection to the sync. */
 const CONCURRENCY = 4;

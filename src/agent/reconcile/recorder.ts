@@ -1,7 +1,7 @@
 import type { DriftStatus, StackStatus } from "../../core/documents/status-document.ts";
 import { withoutReady } from "../../core/documents/status-predicates.ts";
 import { type ApplySetScope, scopeOf, uniteScopes } from "../../core/inventory/apply-set.ts";
-import type { StackParent } from "../../core/inventory/stack-parent.ts";
+import { isSameParent, type StackParent, withRevision } from "../../core/inventory/stack-parent.ts";
 import { renderStatusText } from "../../core/inventory/status-text.ts";
 import { StateChanges } from "../../core/status/state-changes.ts";
 import type { PassSummary } from "../../core/status/summary.ts";
@@ -15,7 +15,6 @@ import type { PullRequestPublisher } from "../publish/pull-requests.ts";
 import type { ReportPublisher } from "../publish/reports.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
-import { isSameParent, withRevision } from "../state/content.ts";
 import type { StateStore } from "../state/store.ts";
 
 /** The shortest time between two writes that change only the status, fights or publisher state. */

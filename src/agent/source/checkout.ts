@@ -6,11 +6,21 @@ import type { Digests } from "../../core/inputs/render-digest.ts";
 import { describeGenerated, withoutIdentities } from "../../core/inputs/rendering.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import type { LeftOut, Lint, Manifest, WrittenManifest } from "../../core/manifest/manifest.ts";
-import { kindKey, parseKind } from "../../core/object/object-id.ts";
+import type {
+  LeftOut,
+  Lint,
+  Manifest,
+  ScopeOf,
+  WrittenManifest,
+} from "../../core/manifest/manifest.ts";
+import { kindKey, objectKey, parseKind } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
+import { compileTemplates } from "../../core/restart/rules.ts";
+import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { type Content, type ContentOptions, readContent } from "../render/content.ts";
 import type { BuildOptions } from "../render/desired-state.ts";
+import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 
 /** Problems told of one revision; a person mends the first ones first. */
 const PROBLEMS_MAX = 200;
@@ -145,4 +155,48 @@ async function withDigests(
 /** The distinct kinds of manifests, for asking the cluster once for each. */
 export function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
   return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
+}
+
+/** How a commit of a stack is read, whether or not the stack runs in this process. */
+export function describeCheckOut(
+  {
+    config,
+    parent,
+    renderers,
+    policy,
+  }: Pick<StackSetup, "config" | "parent" | "renderers"> & Pick<CheckOutOptions, "policy">,
+  {
+    cluster,
+    ...read
+  }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
+): CheckOutOptions {
+  return {
+    source: read.source,
+    cache: read.cache,
+    renderers,
+    helm: config.helm,
+    capabilities: async () => cluster.readCapabilities(false),
+    now: () => read.clock.now(),
+    path: config.source.path,
+    reportsPath: config.reports.path,
+    defaultNamespace: config.namespace,
+    associations: config.associations,
+    versionPaths: compileHealth(config.health).versionPaths,
+    templates: compileTemplates(config.secrets),
+    policy,
+    ownObjects: new Set([objectKey(parent)]),
+    findScopes: async (written, targetKinds) =>
+      findScopes(cluster, [...kindsOf(written), ...targetKinds.map(parseKind)]),
+  };
+}
+
+async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {
+  const scopes = new Map<string, "namespaced" | "cluster">();
+  for (const kind of kinds) {
+    const served = await cluster.findKind(kind);
+    if (served !== undefined) {
+      scopes.set(kindKey(kind), served.isNamespaced ? "namespaced" : "cluster");
+    }
+  }
+  return (kind) => scopes.get(kindKey(kind));
 }

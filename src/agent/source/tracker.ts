@@ -1,20 +1,26 @@
 import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { shortCommit } from "../../core/base/text.ts";
+import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { followsBranch } from "../../core/source/ref.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
-import type { CheckedOut, CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
-import { describeCheckOut } from "./checkout-options.ts";
+import {
+  type CheckedOut,
+  type CheckOutOptions,
+  type checkOut,
+  describeCheckOut,
+  type readManifests,
+} from "./checkout.ts";
 import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
-import { findRewrite, mayBeLag, REWRITES } from "./history.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 
 interface Parts {
@@ -307,4 +313,44 @@ export class SourceTracker {
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }
+}
+
+/** Why a tip does not descend from the revision before it. */
+const REWRITES = {
+  reset: "the branch was reset to an earlier commit",
+  replaced: "the branch's history was rewritten",
+  older: "it is not newer, so the branch was reset or its history was rewritten",
+  lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
+};
+
+type Rewrite = keyof typeof REWRITES;
+
+/** `undefined` if nothing suggests a rewrite. @throws {SourceError} */
+async function findRewrite(
+  source: SourcePort,
+  before: string,
+  tip: string,
+): Promise<Rewrite | undefined> {
+  const relation = await source.relate(before, tip).catch((error: unknown) => {
+    if (!(error instanceof SourceError)) throw error;
+    return "unknown";
+  });
+  if (relation === "ancestor") return undefined;
+  if (relation === "descendant") return "reset";
+  try {
+    // Dates decide only where the history cannot: it has diverged, or the clone is too shallow.
+    const { committedAtMs: beforeMs = -Infinity } = await source.readCommit(before);
+    const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
+    if (tipMs <= beforeMs) return "older";
+    return relation === "diverged" ? "replaced" : undefined;
+  } catch (error) {
+    if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
+    return "lost";
+  }
+}
+
+/** Whether a mirror that lags would look the same. A tag or commit in the configuration may go back on purpose. */
+function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
+  if (mirror !== true || commit !== undefined) return false;
+  return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";
 }

@@ -10,12 +10,15 @@ import {
   EMPTY_PARENT,
   isForeignParent,
   isParentOf,
+  isSameParent,
   readParent,
   renderParent,
   type SeenParent,
   type StackParent,
+  type Suspension,
+  withRevision,
 } from "../../core/inventory/stack-parent.ts";
-import type { Suspension } from "../../core/inventory/suspension.ts";
+import { readStatus } from "../../core/inventory/status-text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import { type ObjectRef, objectKey, parseKind } from "../../core/object/object-id.ts";
@@ -23,7 +26,6 @@ import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { ClusterPort, FollowingState } from "../../ports/cluster-port.ts";
 import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { isSameParent, readStatus, withRevision } from "./content.ts";
 
 /** Attempts at one write while other clients keep updating the ConfigMap. */
 const CONFLICTS_MAX = 5;

@@ -4,9 +4,9 @@ import type { JobEnd } from "../object/job-end.ts";
 import { type JsonObject, objectAt, textAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import type { ObjectId } from "../object/object-id.ts";
-import { APPLY_SET_KEYS, type ApplySetScope } from "./apply-set.ts";
+import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
 import { fitReceipts } from "./receipts.ts";
-import { readSuspension, renderSuspension, type Suspension } from "./suspension.ts";
+import { isSameStatusText } from "./status-text.ts";
 
 /** What the stack's parent object remembers. */
 export interface StackParent {
@@ -201,4 +201,72 @@ export function confirmsPrune(message: string, stack: string): boolean {
     const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
     return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
   });
+}
+
+/** A stack that a person holds still: it is looked at, and nothing of it is written. */
+export interface Suspension {
+  readonly reason: string;
+  /** RFC 3339; empty: until somebody resumes it. */
+  readonly until: string;
+  /** RFC 3339: when it was suspended. */
+  readonly since: string;
+}
+
+const REASON_MAX = 1_000;
+
+/** The keys of a suspension in the data of the stack's parent. */
+function renderSuspension(suspension: Suspension | undefined): JsonObject {
+  if (suspension === undefined) return {};
+  const { since, until, reason } = suspension;
+  return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
+}
+
+/** What another process, or a person, wrote there. */
+function readSuspension(data: JsonObject | undefined): Suspension | undefined {
+  const since = textAt(data, "suspendedSince") ?? "";
+  if (since === "") return undefined;
+  const reason = textAt(data, "suspendedReason") ?? "";
+  return {
+    reason: reason.slice(0, REASON_MAX),
+    until: textAt(data, "suspendedUntil") ?? "",
+    since,
+  };
+}
+
+export function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined): boolean {
+  return a?.since === b?.since && a?.until === b?.until && a?.reason === b?.reason;
+}
+
+/** Records a revision. A prune confirmation ends with its own revision; one for another commit may be for a tip not yet fetched. */
+export function withRevision(
+  newest: StackParent,
+  revision: string,
+): Pick<StackParent, "revision" | "confirmedPrune"> {
+  const hasEnded = newest.confirmedPrune === newest.revision && revision !== newest.revision;
+  return { revision, confirmedPrune: hasEnded ? "" : newest.confirmedPrune };
+}
+
+const TEXTS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
+
+export function isSameParent(a: StackParent, b: StackParent): boolean {
+  return (
+    a.revision === b.revision &&
+    a.confirmedPrune === b.confirmedPrune &&
+    isSameSuspension(a.suspension, b.suspension) &&
+    areSameEnds(a.endedJobs, b.endedJobs) &&
+    TEXTS.every((text) => a[text] === b[text]) &&
+    isSameStatusText(a.status, b.status) &&
+    isWithinScope(a.scope, b.scope) &&
+    isWithinScope(b.scope, a.scope)
+  );
+}
+
+function areSameEnds(a: StackParent["endedJobs"], b: StackParent["endedJobs"]): boolean {
+  return (
+    a.size === b.size &&
+    [...a].every(([key, end]) => {
+      const other = b.get(key);
+      return other?.intentHash === end.intentHash && other.outcome === end.outcome;
+    })
+  );
 }

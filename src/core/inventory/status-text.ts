@@ -2,6 +2,7 @@ import { utf8Size } from "../base/encoding.ts";
 import { statusDocumentSchema } from "../documents/published-schemas.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
+import { parseJson } from "../object/json.ts";
 
 /**
  * A ConfigMap holds 1 MiB in all; the status leaves room for the rest of it.
@@ -56,4 +57,10 @@ function withoutCount(text: string): string {
 export function parseStatusText(json: unknown): StackStatus | undefined {
   const parsed = statusDocumentSchema.safeParse(json);
   return parsed.success ? parsed.data.stacks[0] : undefined;
+}
+
+/** People can edit the ConfigMap, so invalid text counts as no status. */
+export function readStatus(text: string): StackStatus | undefined {
+  const json = parseJson(text);
+  return json === undefined ? undefined : parseStatusText(json);
 }

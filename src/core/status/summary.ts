@@ -26,6 +26,7 @@ import type { OfferableDrift } from "../offer/offer.ts";
 import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
 import {
   isOfNoChange,
+  listWrites,
   type ObjectPlan,
   type OrphanPlan,
   type Plan,
@@ -42,7 +43,6 @@ import {
   sinceCondition,
 } from "./history.ts";
 import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
-import { listWrites } from "./writes.ts";
 
 /** What became of an object's step. */
 export type StepResult =

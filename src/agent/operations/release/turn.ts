@@ -1,9 +1,9 @@
 import { ClusterError } from "../../../core/base/errors.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
+import { readStatus } from "../../../core/inventory/status-text.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import { LeaderElector } from "../../leader/elector.ts";
 import { pause } from "../../runtime/timers.ts";
-import { readStatus } from "../../state/content.ts";
 import { type LeavingStack, readParentStatus } from "./state.ts";
 
 const POLL_MS = 500;

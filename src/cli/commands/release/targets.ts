@@ -3,13 +3,13 @@ import {
   readOwnParent,
   readParentStatus,
 } from "../../../agent/operations/release/state.ts";
-import { readStatus } from "../../../agent/state/content.ts";
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
 import type { Parsed, Problem } from "../../../core/base/problem.ts";
 import { suggestionText, suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { parentId } from "../../../core/inventory/stack-parent.ts";
+import { readStatus } from "../../../core/inventory/status-text.ts";
 import type { Manifest } from "../../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";

@@ -1,8 +1,8 @@
 import type { Resources, StackContent } from "../../../agent/install/permissions.ts";
-import { readStatus } from "../../../agent/state/content.ts";
 import type { Parsed } from "../../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { parentId, readParent } from "../../../core/inventory/stack-parent.ts";
+import { readStatus } from "../../../core/inventory/status-text.ts";
 import type { Manifest } from "../../../core/manifest/manifest.ts";
 import { textAt, valueAt } from "../../../core/object/json.ts";
 import {

@@ -1,13 +1,17 @@
 import { describeStays } from "../../drift/remaining-fields.ts";
-import type { JsonObject } from "../../object/json.ts";
-import type { ObjectKey } from "../../object/object-id.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../object/json.ts";
+import { workloadFamilyOf } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectKey } from "../../object/object-id.ts";
 import { findCoOwners } from "../../ownership/co-owners.ts";
 import { findHusks, findRemovedPaths, isInDroppedSection } from "../../ownership/dropped-paths.ts";
 import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
+  fieldSetOf,
   filterSet,
+  hasPath,
   intersectSets,
   isEmptySet,
   leavesOf,
@@ -20,7 +24,7 @@ import {
   readManagerEntries,
 } from "../../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
-import { setsPath } from "../../ownership/fields/resolution.ts";
+import { resolvePath, setsPath } from "../../ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../ownership/rules/field-managers.ts";
 import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
@@ -33,7 +37,6 @@ import type { DriftDecision } from "../drift/detection.ts";
 import { withoutLetBe } from "../drift/revert.ts";
 import type { Look } from "../model/look.ts";
 import type { WriteStep } from "../model/plan.ts";
-import { findBlockingDefaults } from "./blocking-defaults.ts";
 
 /**
  * The step of a write: the transfer moves what foreign managers added, and what they co-own of the fields that the intent
@@ -184,4 +187,65 @@ function findInherited(
         !isAllowed(entry, { id, path: formatPath(path), git: wanted.body }, rules),
     ),
   }));
+}
+
+/** Strategies that forbid the `rollingUpdate` which the API server fills in for the default strategy. */
+const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: string }> = new Map([
+  ["Deployment.apps", { field: "strategy", type: "Recreate" }],
+  ["StatefulSet.apps", { field: "updateStrategy", type: "OnDelete" }],
+]);
+
+/**
+ * Defaults in the live object that contradict the desired state. Server-side apply removes only what the applier owns,
+ * so they would make it fail or undo it. Once they are transferred to Lockstep, the same apply removes them.
+ *
+ * @param removed The paths that this apply drops.
+ */
+function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: FieldSet): FieldSet {
+  const family = workloadFamilyOf(live);
+  if (family === undefined || family === "Pod" || family === "Job") return EMPTY_SET;
+  const podSpec = [
+    ...(family === "CronJob" ? ["spec", "jobTemplate"] : []),
+    "spec",
+    "template",
+    "spec",
+  ];
+  // The server copies the deprecated alias back into an empty serviceAccountName.
+  const dropsAccount = hasPath(removed, pathOf(...podSpec, "serviceAccountName"));
+  const candidates = [
+    ...findStrategyDefaults(desired),
+    ...findVolumeDefaults(desired, podSpec),
+    ...(dropsAccount ? [pathOf(...podSpec, "serviceAccount")] : []),
+  ];
+  return fieldSetOf(
+    candidates.flatMap((path) => {
+      const [have, want] = [resolvePath(live, path), resolvePath(desired, path)];
+      if (have.kind === "missing" || (want.kind !== "missing" && want.value !== null)) return [];
+      const members = isJsonObject(have.value) ? Object.keys(have.value) : [];
+      return [path, ...members.map((name) => [...path, ...pathOf(name)])];
+    }),
+  );
+}
+
+function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
+  const strategy = STRATEGIES.get(kindKey(idOf(desired)));
+  return strategy !== undefined && textAt(desired, "spec", strategy.field, "type") === strategy.type
+    ? [pathOf("spec", strategy.field, "rollingUpdate")]
+    : [];
+}
+
+/** A volume without a source becomes an `emptyDir`, and a volume can have only one source. */
+function findVolumeDefaults(desired: JsonObject, podSpec: readonly string[]): readonly FieldPath[] {
+  return listAt(desired, ...podSpec, "volumes")
+    .filter(isJsonObject)
+    .filter((volume) => Object.values(volume).some(isJsonObject))
+    .map(({ name = "" }) => [
+      ...pathOf(...podSpec, "volumes"),
+      { kind: "key", keys: new Map([["name", name]]) },
+      ...pathOf("emptyDir"),
+    ]);
+}
+
+function pathOf(...names: readonly string[]): FieldPath {
+  return names.map((name) => ({ kind: "field", name }));
 }

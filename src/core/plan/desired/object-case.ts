@@ -33,9 +33,8 @@ import {
   type TakeOver,
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
-import { findFillers, withFillers } from "./filled-data.ts";
 import type { HookProgress } from "./hook-rollout.ts";
-import type { Intent } from "./intent.ts";
+import { findFillers, type Intent, withFillers } from "./intent.ts";
 import { endOfGoneJob, rememberGoneJob } from "./job-end.ts";
 import { type ReleasedIntent, releaseIntent } from "./released-paths.ts";
 import { NO_RESTART, type RestartCase } from "./restart-case.ts";

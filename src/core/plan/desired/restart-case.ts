@@ -1,5 +1,5 @@
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
-import type { NotedSources } from "../model/noted-sources.ts";
+import type { NotedSources } from "../model/look.ts";
 import type { Intent } from "./intent.ts";
 
 /** What the Secrets and ConfigMaps that one workload uses mean for it now. */

@@ -16,7 +16,9 @@ import { checkSkew } from "../../rollout/gates/skew.ts";
 import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
+import { unseenBlocker } from "../context/unseen-kind.ts";
 import {
+  ask,
   findGitLockstepInto,
   findLockstepInto,
   findParty,
@@ -31,7 +33,6 @@ import { findRollLimit } from "../restart/roll-limit.ts";
 import { findUnreadSources } from "../restart/sources.ts";
 import { findExternal, isExternalFresh } from "./external.ts";
 import { findChangeBlockers } from "./stacks.ts";
-import { checkOutsiders } from "./unmanaged-dependents.ts";
 
 /** The write that gates are asked about. */
 type GatedWrite = Pick<SkewWrite, "kind" | "body" | "isMadeAnew">;
@@ -302,4 +303,34 @@ function explainLeft({
 
 function originText({ origin }: ChosenMode): string {
   return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];
+}
+
+/** What the whole cluster says about a write that lowers a version. */
+interface OutsiderDecision {
+  readonly blockers: readonly Blocker[];
+  readonly isAsking: boolean;
+}
+
+const NOBODY: OutsiderDecision = { blockers: [], isAsking: false };
+
+/**
+ * Rule (L) for whoever is not known without asking: before a version goes down, and only then, the cluster is asked afresh who depends
+ * on the object. Whom that shows counts as any other dependent (`findLockstepInto`); a kind that cannot be seen holds the write.
+ */
+function checkOutsiders(
+  item: ObjectCase,
+  world: World,
+  write: Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">,
+): OutsiderDecision {
+  const paths = world.look.rules.versionPaths;
+  if (!mayBeLower(write, paths)) return NOBODY;
+  if (!isFresh(world, [item.ref])) return { blockers: [], isAsking: true };
+  if (!lowersFloor(write, paths)) return NOBODY;
+  const found = world.look.dependents.get(item.key);
+  if (found === undefined) {
+    ask(world, { ask: "dependents", ref: item.ref });
+    return { blockers: [], isAsking: true };
+  }
+  const want = declaredVersion(write.body, paths) ?? "a version";
+  return { blockers: found.unseen.map((each) => unseenBlocker(each, want)), isAsking: false };
 }

@@ -19,6 +19,7 @@ import { kindKey, type ObjectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import type { AllowRule, OwnershipRules } from "../../ownership/rules/allow-rules.ts";
 import type { IgnoreRule } from "../../released/ignore-rule.ts";
+import type { RestartMarks } from "../../restart/marks.ts";
 import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
 import type { SourceView } from "../../restart/source-view.ts";
@@ -26,7 +27,6 @@ import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalReading } from "../../rollout/versions/external.ts";
-import type { NotedSources } from "./noted-sources.ts";
 
 /** Who we are and how this stack is to be treated. The same for every pass until the config changes. */
 export interface StackRules extends OwnershipRules {
@@ -347,3 +347,10 @@ export function isOrphanGone(
 }
 
 export type ListedPods = readonly JsonObject[] | "unreadable";
+
+/** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
+export interface NotedSources {
+  /** The text of what the workload carried then: once that is another one, it counts. */
+  readonly carried: string;
+  readonly marks: RestartMarks;
+}

@@ -1,10 +1,15 @@
 import type { Unadoptable } from "../../adopt/adoption.ts";
 import type { Mode } from "../../base/mode.ts";
-import type { ConditionStatus, ObjectAction, Phase } from "../../documents/status-document.ts";
+import type {
+  ConditionStatus,
+  ObjectAction,
+  Phase,
+  PlannedWrite,
+} from "../../documents/status-document.ts";
 import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
 import type { Taking } from "../../drift/fights/fight.ts";
 import type { LeftPlaces } from "../../drift/fights/summary.ts";
-import { type GeneratedField } from "../../inputs/generated/generated-fields.ts";
+import type { GeneratedField } from "../../inputs/generated/generated-fields.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
@@ -236,4 +241,13 @@ export function isActive(plan: ObjectPlan): boolean {
     plan.isUnsettled ||
     plan.waitsForLook
   );
+}
+
+/** The requests of a step, in their order. What is deleted to be made anew is created by a later pass. */
+export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[] {
+  if (!("why" in step)) return ["delete"];
+  if (step.live === undefined) return ["create"];
+  if (step.why === "recreate") return ["delete"];
+  if (step.why === "release") return ["transfer"];
+  return step.transfer.length > 0 ? ["transfer", "apply"] : ["apply"];
 }

@@ -1,12 +1,24 @@
-import type { JsonObject } from "../../object/json.ts";
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { memoize } from "../../base/memoize.ts";
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
-import { type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { annotationOf, idOf } from "../../object/live-object.ts";
+import {
+  groupOf,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../object/object-id.ts";
+import { findPodReferences } from "../../references/pod-references.ts";
+import { isObserved } from "../../rollout/observed-generation.ts";
+import { isFinished } from "../../rollout/pods/owned.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
-import { isFresh, restsAsItIs, type World } from "../context/world.ts";
-import type { ObjectPlan } from "../model/plan.ts";
-import { isBlocked } from "../model/plan.ts";
-import { mayUseOrphan } from "./unready-resources.ts";
+import { ask, isFresh, restsAsItIs, type World } from "../context/world.ts";
+import { manifestAtKey } from "../model/look.ts";
+import { isBlocked, type ObjectPlan } from "../model/plan.ts";
+import { USED_BY_PODS } from "./siblings.ts";
 
 /**
  * A workload or custom object whose change is not rolled out may still use what Git dropped together with the reference to it:
@@ -110,4 +122,98 @@ function findUnread(resting: readonly ObjectPlan[], world: World): readonly Obje
 /** Its change never comes: what it uses is what its live object says. */
 function isOnlyObserved({ mode, step }: ObjectPlan): boolean {
   return mode.mode === "observe" && step === undefined;
+}
+
+/** Kinds that pods neither mount nor connect to. */
+const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
+  "CronJob.batch",
+  "HorizontalPodAutoscaler.autoscaling",
+  "Ingress.networking.k8s.io",
+  "Job.batch",
+]);
+
+/**
+ * Whether a custom resource that is unready after a change may still use an orphan. Nothing says which spec its operator
+ * runs, so this goes by the specs that are known and by the pods. An unanswered query counts as use.
+ */
+function mayUseOrphan(resource: ObjectPlan, orphan: JsonObject, world: World): boolean {
+  const id = idOf(orphan);
+  const reading = world.look.readings.get(objectKey(resource.ref.id));
+  if (reading === undefined || namesIn(reading.object).has(id.name)) return true;
+  if (UNUSED_BY_PODS.has(kindKey(id))) return namedEarlier(resource, orphan, world);
+  return (
+    !isObserved(reading) || namedEarlier(resource, orphan, world) || mayPodsUse(resource, id, world)
+  );
+}
+
+/** Whether the resource named the orphan at the commit that last wrote the orphan. */
+function namedEarlier({ ref }: ObjectPlan, orphan: JsonObject, world: World): boolean {
+  const commit = annotationOf(orphan, CONTROL_KEYS.revision);
+  if (commit === undefined) return false;
+  const earlier = world.look.earlier.get(manifestAtKey(objectKey(ref.id), commit, undefined));
+  if (earlier === undefined) ask(world, { ask: "manifest-at", ref, commit });
+  if (earlier === undefined || earlier === "unreachable") return true;
+  return earlier !== "lost" && namesIn(earlier.body).has(idOf(orphan).name);
+}
+
+/** Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. */
+const namesIn = memoize((body: JsonObject): ReadonlySet<string> => {
+  const texts = [...textsIn(body["spec"]), annotationOf(body, CONTROL_KEYS.after) ?? ""];
+  return new Set(
+    texts.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
+  );
+});
+
+function textsIn(value: Json | undefined): readonly string[] {
+  if (typeof value === "string") return [value];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+}
+
+function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World): boolean {
+  const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
+  const lists = namespaces.map((key) => {
+    const listed = world.look.pods?.get(key);
+    if (listed === undefined) ask(world, { ask: "pods", ref, key });
+    return listed ?? "unreadable";
+  });
+  if (lists.length === 0 || !lists.every((each) => each !== "unreadable")) return true;
+  const pods = lists.flat().filter((pod) => !isFinished(pod));
+  if (pods.some((pod) => referencesOf(pod).has(objectKey(orphan)))) return true;
+  // A pod's spec shows what it mounts, but not what it connects to.
+  if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
+    return !USED_BY_PODS.has(kindKey(orphan));
+  }
+  // A running version without pods means that it runs where we cannot see it.
+  return version.running.length > 0;
+}
+
+const referencesOf = memoize(
+  (pod: JsonObject): ReadonlySet<string> =>
+    new Set(
+      findPodReferences(objectAt(pod, "spec") ?? {}).map((each) =>
+        objectKey({ ...each, namespace: each.isNamespaced ? idOf(pod).namespace : "" }),
+      ),
+    ),
+);
+
+/** Not every operator sets owner references, but pods are named or labelled after their resource. */
+function mayBelongTo(pod: JsonObject, resource: ObjectId, { cases }: World): boolean {
+  const { name, namespace } = idOf(pod);
+  const owners = listAt(pod, "metadata", "ownerReferences").map((each) =>
+    objectKey(workloadOf(each, namespace)),
+  );
+  if (owners.includes(objectKey(resource))) return true;
+  const texts = [name, ...textsIn(objectAt(pod, "metadata", "labels"))];
+  return (
+    texts.some((each) => each.includes(resource.name)) && !owners.some((key) => cases.has(key))
+  );
+}
+
+function workloadOf(owner: Json, namespace: string): ObjectId {
+  const [apiVersion = "", kind = "", name = ""] = ["apiVersion", "kind", "name"].map((field) =>
+    textAt(owner, field),
+  );
+  return kind === "ReplicaSet"
+    ? { group: "apps", kind: "Deployment", namespace, name: name.slice(0, name.lastIndexOf("-")) }
+    : { group: groupOf(apiVersion), kind, namespace, name };
 }

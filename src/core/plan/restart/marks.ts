@@ -1,7 +1,13 @@
 import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { decideMarks, type MarkDecision, type Source } from "../../restart/decision.ts";
-import { ABSENT, asFirstSight, type RestartMarks, readMarks } from "../../restart/marks.ts";
+import {
+  ABSENT,
+  asFirstSight,
+  marksText,
+  type RestartMarks,
+  readMarks,
+} from "../../restart/marks.ts";
 import { findOperatorSources, sourceFieldsOf } from "../../restart/operator-sources.ts";
 import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
 import { restartChoice, templateOf } from "../../restart/rules.ts";
@@ -12,7 +18,7 @@ import type { World } from "../context/world.ts";
 import { type Intent, markIntent } from "../desired/intent.ts";
 import { isOtherThan, type LastApplied, type ObjectCase } from "../desired/object-case.ts";
 import type { RestartCase } from "../desired/restart-case.ts";
-import { noteSources, recallSources } from "../model/noted-sources.ts";
+import type { NotedSources } from "../model/look.ts";
 import { phaseOfRollout } from "../result/phase.ts";
 import { findSource, type SeenSource } from "./sources.ts";
 
@@ -245,4 +251,23 @@ function isToWaitForRollout(item: ObjectCase, world: World): boolean {
   if (rules.restarts.duringRollout !== "wait" || reading === undefined) return false;
   if (item.live === undefined || restsByStrategy(item.live)) return false;
   return phaseOfRollout(item, reading, world).phase === "ApplyingChanges";
+}
+
+/** What counts as known: what was noted on top of what the workload carries, else that. */
+function recallSources(
+  noted: NotedSources | undefined,
+  present: RestartMarks | undefined,
+): RestartMarks | undefined {
+  if (noted === undefined || present === undefined) return present;
+  return noted.carried === marksText(present) ? noted.marks : present;
+}
+
+/** What is to be remembered, since the workload does not carry it; `undefined`: it carries all. */
+function noteSources(
+  marks: RestartMarks,
+  present: RestartMarks | undefined,
+): NotedSources | undefined {
+  if (present === undefined) return undefined;
+  const carried = marksText(present);
+  return carried === marksText(marks) ? undefined : { carried, marks };
 }

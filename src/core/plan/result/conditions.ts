@@ -14,7 +14,7 @@ import { findReverted, isRevertAsked, scopeOf } from "../drift/revert.ts";
 import { LOST_RACES_MAX, type Look, type StackRules } from "../model/look.ts";
 import { isBeside } from "../model/plan.ts";
 import { findKeepingFault } from "../policy/keep.ts";
-import { findOtherAgent } from "../policy/other-agent.ts";
+import { findOtherAgent } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import { describeRestart } from "./restarts.ts";
 

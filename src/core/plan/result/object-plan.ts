@@ -11,15 +11,21 @@ import { readVersions, type VersionReading } from "../../rollout/versions/runnin
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
 import { type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
+import { bodyToTry } from "../desired/request-body.ts";
 import { learnReceiptKind } from "../drift/receipt.ts";
 import { isWritable } from "../drift/revert.ts";
 import type { Look, ObjectMemory, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
-import { isBeside, type ObjectPlan, type PlannedDrift, type WriteStep } from "../model/plan.ts";
+import {
+  isBeside,
+  type ObjectPlan,
+  type PendingChange,
+  type PlannedDrift,
+  type WriteStep,
+} from "../model/plan.ts";
 import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
-import { findPendingChange } from "./pending-change.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { describePace } from "./restarts.ts";
@@ -220,4 +226,39 @@ export function markUnadoptable(
   if (reason === undefined || reason === "ownership") return planned;
   const { file, line } = manifest.place;
   return { ...planned, unadoptable: { reason, where: `${file}:${line}` } };
+}
+
+/** The change that an object is about to get or waits for. A running agent needs it only while the change is held. */
+function findPendingChange(
+  item: ObjectCase,
+  decision: Decision,
+  look: Look,
+): PendingChange | undefined {
+  const { live, manifest, lastApplied } = item;
+  const isHeld = item.isPending && (decision.blockers.length > 0 || decision.refusal !== undefined);
+  if (decision.isSkipped || decision.isAsking || item.sighting?.kind === "unreadable") {
+    return undefined;
+  }
+  const step = look.isOnlyLook === true ? changingStep(decision) : undefined;
+  if (step === undefined && !(isHeld && live !== undefined)) return undefined;
+  return {
+    step: step && {
+      ...step,
+      intent: bodyToTry(item, {
+        ...item.wanted,
+        body: step.intent,
+        created: step.intent,
+        expected: step.expected,
+      }),
+    },
+    live,
+    applied: lastApplied.kind === "known" ? lastApplied.intent.body : undefined,
+    wanted: item.wanted.body,
+    isSensitive: isSensitive(manifest.digest, appliedDigestOf(live), item.memory.appliedDigest),
+    generated: manifest.rendering?.generated ?? [],
+  };
+}
+
+function changingStep({ heldStep, step }: Decision): PendingChange["step"] {
+  return heldStep ?? (step === undefined || isBeside(step) ? undefined : step);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findOtherAgent } from "../../../../../src/core/plan/policy/other-agent.ts";
+import { findOtherAgent } from "../../../../../src/core/plan/policy/owner.ts";
 import { marked, settings } from "../../../../support/manifests/kube-manifests.ts";
 import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
 

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { listWrites } from "../../../../src/core/status/writes.ts";
-import { summarizePass } from "../../../support/plan/full-pass.ts";
-import { idFrom } from "../../../support/plan/graph-builders.ts";
+import { listWrites } from "../../../../../src/core/plan/model/plan.ts";
+import { summarizePass } from "../../../../support/plan/full-pass.ts";
+import { idFrom } from "../../../../support/plan/graph-builders.ts";
 import {
   objectPlan,
   passRecord,
   planOf,
   resultsOf,
   writeStep,
-} from "../../../support/plan/plan-builder.ts";
+} from "../../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const OLD_ID = "ConfigMap/shop/old";
