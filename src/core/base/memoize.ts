@@ -15,6 +15,34 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
   };
 }
 
+/** Remembers only the latest call of a pure function, for results that are too large to keep for every argument. */
+export function memoizeLast<Subject extends object, Result>(
+  compute: (subject: Subject) => Result,
+): (subject: Subject) => Result {
+  let last: { readonly subject: Subject; readonly result: Result } | undefined;
+  return (subject) => {
+    if (last?.subject !== subject) last = { subject, result: compute(subject) };
+    return last.result;
+  };
+}
+
+/** Remembers the results of a pure function for short texts, and forgets all of them when it has `countMax`. */
+export function memoizeByText<Result extends object>(
+  compute: (text: string) => Result,
+  { countMax, lengthMax }: { readonly countMax: number; readonly lengthMax: number },
+): (text: string) => Result {
+  const results = new Map<string, Result>();
+  return (text) => {
+    const known = results.get(text);
+    if (known !== undefined) return known;
+    const result = compute(text);
+    if (text.length > lengthMax) return result;
+    if (results.size === countMax) results.clear();
+    results.set(text, result);
+    return result;
+  };
+}
+
 export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
   return a === b || (a.length === b.length && a.every((each, index) => each === b[index]));
 }

@@ -1,3 +1,4 @@
+import { memoizeLast } from "../../base/memoize.ts";
 import {
   isJsonObject,
   type Json,
@@ -34,12 +35,11 @@ interface ManagerEntries {
 }
 
 /** Of one object only, for parsed sets are far larger than their text: a decision asks about the same one again and again. */
-let last: { readonly live: JsonObject; readonly read: ManagerEntries } | undefined;
+const readLast = memoizeLast(readAll);
 
 /** Reads the ownership of a live object. Never throws: what is malformed is counted. */
 export function readManagerEntries(live: JsonObject): ManagerEntries {
-  if (last?.live !== live) last = { live, read: readAll(live) };
-  return last.read;
+  return readLast(live);
 }
 
 /** The entries under these names alone: the others are not even parsed. */

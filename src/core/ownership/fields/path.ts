@@ -1,4 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
+import { memoizeByText } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { parseJsonText } from "../../object/json-text.ts";
@@ -24,24 +25,14 @@ export type ReadElement =
   | { readonly kind: "malformed"; readonly what: string };
 
 /** What was read of texts that hold JSON: objects of a cluster name their list items by few different ones. */
-const known = new Map<string, ReadElement>();
-/** Then all are forgotten. */
-const KNOWN_MAX = 10_000;
-/** Characters of a text that is kept. */
-const KNOWN_CHARACTERS_MAX = 200;
+const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
 
 /** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
 export function parseElement(text: string): ReadElement {
   if (text.startsWith("f:")) {
     return { kind: "element", element: { kind: "field", name: text.slice(2) }, text };
   }
-  const found = known.get(text);
-  if (found !== undefined) return found;
-  const read = parseOther(text);
-  if (text.length > KNOWN_CHARACTERS_MAX) return read;
-  if (known.size === KNOWN_MAX) known.clear();
-  known.set(text, read);
-  return read;
+  return parseOtherOnce(text);
 }
 
 function parseOther(text: string): ReadElement {

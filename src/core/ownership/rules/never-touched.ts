@@ -1,5 +1,6 @@
 import { escapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../base/control-keys.ts";
+import { groupBy } from "../../base/group-by.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 
@@ -17,27 +18,11 @@ export interface NeverTouchedOptions {
  */
 export function isNeverTouched(id: ObjectId, path: string, options: NeverTouchedOptions): boolean {
   if (options.revert.some((pattern) => matchesPattern(pattern, path))) return false;
+  const patterns = (PATTERNS_BY_KIND.get(kindKey(id)) ?? COMMON_PATTERNS).get(rootOf(path)) ?? [];
   return (
-    patternsOf(kindKey(id), rootOf(path)).some((pattern) => matchesPattern(pattern, path)) ||
+    patterns.some((pattern) => matchesPattern(pattern, path)) ||
     options.labels.some((label) => path === `/metadata/labels/${escapePathComponent(label)}`)
   );
-}
-
-/** By kind and root: every path that is looked at is one of few hundred of a few kinds. */
-const patterns = new Map<string, readonly string[]>();
-/** Then all are forgotten: roots are other people's words. */
-const PATTERNS_MAX = 1_000;
-
-function patternsOf(kind: string, root: string): readonly string[] {
-  const key = `${kind}\n${root}`;
-  const known = patterns.get(key);
-  if (known !== undefined) return known;
-  const found = NEVER_TOUCHED.filter(
-    ({ kinds }) => kinds === undefined || kinds.includes(kind),
-  ).flatMap(({ paths }) => paths.filter((path) => rootOf(path) === root));
-  if (patterns.size === PATTERNS_MAX) patterns.clear();
-  patterns.set(key, found);
-  return found;
 }
 
 /** The first segment of a path: `spec`. That of a pattern of the list holds no star. */
@@ -245,4 +230,18 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
 
 function inTemplates(path: string): readonly string[] {
   return TEMPLATES.map((template) => `${template}${path}`);
+}
+
+/** Every path of every object is looked up, so the list is indexed by kind and root. */
+const PATTERNS_BY_KIND = new Map(
+  NEVER_TOUCHED.flatMap(({ kinds = [] }) => kinds).map((kind) => [kind, patternsByRoot(kind)]),
+);
+const COMMON_PATTERNS = patternsByRoot("");
+
+function patternsByRoot(kind: string): ReadonlyMap<string, readonly string[]> {
+  const entries = NEVER_TOUCHED.filter(({ kinds }) => kinds === undefined || kinds.includes(kind));
+  return groupBy(
+    entries.flatMap(({ paths }) => paths),
+    rootOf,
+  );
 }

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { memoizeScan } from "../../../../src/core/base/memoize.ts";
+import { memoizeByText, memoizeLast, memoizeScan } from "../../../../src/core/base/memoize.ts";
 
 function makeItems(length: number) {
   return Array.from({ length }, (_, value) => ({ value }));
@@ -30,4 +30,23 @@ test("replacing one item scans only its slice again", () => {
   scan(items);
   scan(items.with(5_000, { value: -1 }));
   expect(scanned).toBe(10_256);
+});
+
+test("memoizeLast keeps the result for the latest argument only", () => {
+  const copy = memoizeLast((subject: object) => ({ ...subject }));
+  const [one, other] = [{ value: 1 }, { value: 2 }];
+  const first = copy(one);
+  expect(copy(one)).toBe(first);
+  expect(copy(other)).toEqual(other);
+  expect(copy(one)).not.toBe(first);
+});
+
+test("memoizeByText keeps neither long texts nor more results than its limit", () => {
+  const wrap = memoizeByText((text) => ({ text }), { countMax: 2, lengthMax: 3 });
+  expect(wrap("long")).not.toBe(wrap("long"));
+  const first = wrap("one");
+  wrap("two");
+  expect(wrap("one")).toBe(first);
+  wrap("six");
+  expect(wrap("one")).not.toBe(first);
 });
