@@ -1,4 +1,5 @@
 import * as fc from "fast-check";
+import stringWidth from "string-width";
 import { expect, test } from "vitest";
 import { parseArguments } from "../../src/cli/arguments/parser.ts";
 import { renderProblems } from "../../src/cli/output/errors.ts";
@@ -11,7 +12,6 @@ import { fitLine } from "../../src/cli/terminal/fit.ts";
 import type { Line, Span } from "../../src/cli/terminal/line.ts";
 import { paintLine } from "../../src/cli/terminal/paint.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
-import { textWidth } from "../../src/cli/terminal/text-width.ts";
 import { redactAgain } from "../../src/core/documents/redaction.ts";
 import type { StackStatus } from "../../src/core/documents/status-document.ts";
 import { NOW_MS } from "../support/documents/status-builder.ts";
@@ -153,7 +153,7 @@ test("a fitted line is never wider than the room, and whole when it fits", () =>
     fc.property(fc.array(span, { maxLength: 4 }), fc.nat(40), (line: Line, columns) => {
       const fitted = paintLine(fitLine(line, columns), PLAIN);
       const whole = paintLine(line, PLAIN);
-      expect(textWidth(fitted)).toBeLessThanOrEqual(columns);
+      expect(stringWidth(fitted)).toBeLessThanOrEqual(columns);
       expect(fitted === whole || fitted.endsWith("…") || columns === 0).toBe(true);
     }),
   );
@@ -166,7 +166,7 @@ test("a frame keeps within the terminal", () => {
       const frame = progressFrame(stacks, { ...view, columns, rows });
       expect(frame.length).toBeLessThanOrEqual(Math.max(1, rows - 1));
       for (const line of frame) {
-        expect(textWidth(line)).toBeLessThanOrEqual(Math.max(1, columns - 1));
+        expect(stringWidth(line)).toBeLessThanOrEqual(Math.max(1, columns - 1));
       }
     }),
   );

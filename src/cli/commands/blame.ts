@@ -1,3 +1,4 @@
+import stringWidth from "string-width";
 import { type BlameAnswer, blameObject } from "../../agent/operations/blame.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
@@ -22,7 +23,6 @@ import { padText } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { paintLines } from "../terminal/paint.ts";
 import { printable } from "../terminal/printable.ts";
-import { textWidth } from "../terminal/text-width.ts";
 import type { View } from "../terminal/view.ts";
 
 type Blaming = Extract<Command, { readonly name: "blame" }>;
@@ -250,5 +250,5 @@ function nameOf({
 }
 
 function widest(texts: readonly string[]): number {
-  return Math.max(0, ...texts.map((text) => textWidth(printable(text))));
+  return Math.max(0, ...texts.map((text) => stringWidth(printable(text))));
 }

@@ -1,3 +1,4 @@
+import stringWidth from "string-width";
 import type { ObjectStatus, Phase, StackStatus } from "../../core/documents/status-document.ts";
 import { isSettled } from "../../core/documents/status-predicates.ts";
 import {
@@ -9,7 +10,6 @@ import {
 import { padText } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { printable } from "../terminal/printable.ts";
-import { textWidth } from "../terminal/text-width.ts";
 import { describeBlocker, describeNotes } from "./descriptions.ts";
 
 /** Objects at rest that are listed one by one; with more of them in the stack, each tier only counts them. */
@@ -38,7 +38,7 @@ export function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   }
   const columns = stack.objects
     .filter(isListed)
-    .reduce((most, { id }) => Math.max(most, textWidth(printable(name(id)))), 0);
+    .reduce((most, { id }) => Math.max(most, stringWidth(printable(name(id)))), 0);
   const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
     const listed = members.filter(isListed);

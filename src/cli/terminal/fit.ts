@@ -1,16 +1,16 @@
+import stringWidth from "string-width";
 import type { Line, Span } from "./line.ts";
 import { printable } from "./printable.ts";
-import { characterWidth, textWidth } from "./text-width.ts";
 
 /** The line in at most that many columns, ending in `…` where it was cut. */
 export function fitLine(line: Line, columns: number): Line {
   const texts = line.map((span) => printable(textOf(span)));
-  if (texts.reduce((sum, text) => sum + textWidth(text), 0) <= columns) return line;
+  if (texts.reduce((sum, text) => sum + stringWidth(text), 0) <= columns) return line;
   let left = columns - 1;
   const kept: Span[] = [];
   for (const [index, span] of line.entries()) {
     const text = startOf(texts[index] ?? "", left);
-    left = text === texts[index] ? left - textWidth(text) : 0;
+    left = text === texts[index] ? left - stringWidth(text) : 0;
     if (text !== "") kept.push(typeof span === "string" ? text : { ...span, text });
   }
   return columns < 1 ? [] : [...kept, "…"];
@@ -21,11 +21,10 @@ function textOf(span: Span): string {
 }
 
 function startOf(text: string, columns: number): string {
-  let left = columns;
   let start = "";
   for (const character of text) {
-    left -= characterWidth(character);
-    if (left < 0) return start;
+    // Widths do not add up by code point: a mark or joiner changes the character before it.
+    if (stringWidth(start + character) > columns) break;
     start += character;
   }
   return start;
@@ -36,7 +35,7 @@ export function wrapText(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   for (const word of text.split(" ")) {
     const last = lines.at(-1);
-    if (last !== undefined && textWidth(last) + 1 + textWidth(word) <= columns) {
+    if (last !== undefined && stringWidth(last) + 1 + stringWidth(word) <= columns) {
       lines[lines.length - 1] = `${last} ${word}`;
     } else lines.push(word);
   }
@@ -45,5 +44,5 @@ export function wrapText(text: string, columns: number): readonly string[] {
 
 export function padText(text: string, columns: number): string {
   const shown = printable(text);
-  return shown + " ".repeat(Math.max(0, columns - textWidth(shown)));
+  return shown + " ".repeat(Math.max(0, columns - stringWidth(shown)));
 }

@@ -1,5 +1,4 @@
-import { printable } from "./printable.ts";
-import { textWidth } from "./text-width.ts";
+import stringWidth from "string-width";
 
 /** A terminal as the frame needs it. */
 interface Terminal {
@@ -20,8 +19,6 @@ interface TerminalFrame {
 
 const CLEAR_REST_OF_LINE = "\u001B[K";
 const CLEAR_BELOW = "\u001B[J";
-// oxlint-disable-next-line no-control-regex -- the colours that a palette adds take no columns
-const COLOURS = /\u001B\[\d*m/g;
 
 /**
  * A frame on a terminal. Each change is one write that overwrites line by line and clears only what is left over, so
@@ -60,7 +57,7 @@ function linesText(lines: readonly string[]): string {
 /** Lines that were drawn before a window became narrower take more than one row each now. */
 function rowsOf(lines: readonly string[], columns: number): number {
   return lines.reduce((sum, line) => {
-    const width = textWidth(printable(line.replaceAll(COLOURS, "")));
+    const width = stringWidth(line);
     return sum + Math.max(1, Math.ceil(width / Math.max(1, columns)));
   }, 0);
 }
