@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { adoptionDocumentSchema } from "../../src/core/documents/published-answers.ts";
+import { adoptionDocumentSchema } from "../../src/core/documents/adoption-document.ts";
 import { type LockstepResult, lockstep } from "../support/cli/run-lockstep.ts";
 import { openWorkplace, type Workplace } from "../support/cli/workplace.ts";
 import { describeReal } from "../support/cluster/real-cluster.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { driftReportSchema } from "../../src/core/documents/published-schemas.ts";
+import { driftReportSchema } from "../../src/core/documents/drift-report.ts";
 import type { Json } from "../../src/core/object/json.ts";
 import { describeDrift } from "../../src/core/report/entries/drift.ts";
 import { parseReport } from "../../src/core/report/json-report.ts";

@@ -22,61 +22,64 @@ export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
 }
 
 /** Why a live value is not written into Git. Stable codes. */
-export type UnadoptedReason =
+export const UNADOPTED_REASONS = [
   /** A Secret's values do not belong into Git. */
-  | "secret"
+  "secret",
   /** RBAC or an admission webhook, and nobody asked for these. */
-  | "rights"
+  "rights",
   /** No edit of the overlay renders the live value. */
-  | "kustomize"
+  "kustomize",
   /** The value comes from a variable, or a plain manifest uses variables. */
-  | "rendered"
-  /** A template generates the field anew on each render. */
-  | "generated"
-  /** No single value of the chart accounts for the field. */
-  | "no-value"
-  /** The stack has no unencrypted values file of its own. */
-  | "no-values-file"
-  /** Other overlays or stacks build on the kustomization. */
-  | "shared-base"
-  /** The edits that render the live value change something else too. */
-  | "side-effects"
-  /** The build fails without any edit. */
-  | "render-failed"
-  /** The time for trial renders ran out. */
-  | "search-limit"
-  /** A report would mask or cut the value, so no pull request carries it. */
-  | "masked"
+  "rendered",
   /** The file is encrypted, or the object holds secret values. */
-  | "encrypted"
+  "encrypted",
   /** The whole object is gone: its manifest is a person's to delete. */
-  | "missing-object"
+  "missing-object",
   /** An ownership fault: Git and the cluster have the same value. */
-  | "ownership"
+  "ownership",
   /** A label or annotation that the agent itself writes, or that tells it what to do, or what only the server may write. */
-  | "control-key"
+  "control-key",
   /** No manifest of the commit is of this object. */
-  | "no-manifest"
+  "no-manifest",
   /** The text of the manifest's file is not at hand: a link, or it lies elsewhere. */
-  | "no-file"
+  "no-file",
   /** Git has the live value by now. */
-  | "already"
+  "already",
   /** Git says something else by now than what the drift was judged against. */
-  | "git-moved"
+  "git-moved",
   /** Git does not set the path: there is nothing to remove. */
-  | "not-in-file"
+  "not-in-file",
   /** Other places of the file read the same anchor, and this one alone cannot be changed. */
-  | "shared-anchor"
+  "shared-anchor",
   /** The key comes from a merge (`<<`) and cannot be taken out of it for this place alone. */
-  | "merged"
+  "merged",
   /** A tag (`!!str`) says what the value has to be. */
-  | "tagged"
+  "tagged",
   /** The path names several places, or none that can be told. */
-  | "unclear-path"
+  "unclear-path",
   /** The value, its file, or what would have to be read to try it beside all others of that file. */
-  | "too-large"
+  "too-large",
   /** The text cannot be changed in such a way that it says exactly this and nothing else. */
-  | "no-safe-edit";
+  "no-safe-edit",
+  /** A template generates the field anew on each render. */
+  "generated",
+  /** No single value of the chart accounts for the field. */
+  "no-value",
+  /** The stack has no unencrypted values file of its own. */
+  "no-values-file",
+  /** Other overlays or stacks build on the kustomization. */
+  "shared-base",
+  /** The edits that render the live value change something else too. */
+  "side-effects",
+  /** The build fails without any edit. */
+  "render-failed",
+  /** The time for trial renders ran out. */
+  "search-limit",
+  /** A report would mask or cut the value, so no pull request carries it. */
+  "masked",
+] as const;
+
+export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];
 
 /** A drift that Git says after the edit, and where. */
 export interface AdoptedDrift<D extends AdoptableDrift = AdoptableDrift> {

@@ -1,44 +1,45 @@
-import type { UnadoptedReason } from "../adopt/adoption.ts";
-import type { Problem } from "../base/problem.ts";
-import type { RedactedValue } from "./redaction.ts";
-import type { RefusalStatus } from "./status-document.ts";
+import { z } from "zod";
+import { type Published, redacted, unadoptedReason } from "./published-schemas.ts";
+import { stackSchema } from "./status-document.ts";
 
-/** What `lockstep adopt --output json` prints. */
-export interface AdoptionDocument {
-  /** No file was written: it is what would be done. */
-  readonly dryRun: boolean;
-  /** The working tree, as typed or found. */
-  readonly folder: string;
-  readonly stacks: readonly StackAdoption[];
-}
+const adopted = z.object({
+  id: z.string(),
+  path: z.string(),
+  /** What the file says now; null when the path is removed. */
+  live: redacted,
+  /** `shop/web.yaml:12` */
+  where: z.string(),
+});
+
+const unadopted = z.object({
+  id: z.string(),
+  path: z.string(),
+  reason: unadoptedReason,
+  /** One sentence. */
+  message: z.string(),
+  /** Its place in the file; empty when it has none. */
+  where: z.string(),
+});
 
 /** The adopt edit of one stack. */
-export interface StackAdoption {
-  readonly name: string;
+const stackAdoption = z.object({
+  name: z.string(),
   /** The commit that the cluster was compared with; empty when nothing is in force. */
-  readonly revision: string;
-  readonly edited: readonly AdoptedValue[];
-  readonly refused: readonly UnadoptedValue[];
-  readonly files: readonly { readonly path: string; readonly diff: string }[];
-  readonly problems: readonly Problem[];
-  readonly refusals: readonly RefusalStatus[];
-}
+  revision: z.string(),
+  edited: z.array(adopted),
+  refused: z.array(unadopted),
+  files: z.array(z.object({ path: z.string(), diff: z.string() })),
+  problems: stackSchema.shape.problems,
+  refusals: stackSchema.shape.refusals,
+});
+export type StackAdoption = Published<typeof stackAdoption>;
 
-interface AdoptedValue {
-  readonly id: string;
-  readonly path: string;
-  /** What the file says now; null when the path is removed. */
-  readonly live: RedactedValue;
-  /** `shop/web.yaml:12` */
-  readonly where: string;
-}
-
-interface UnadoptedValue {
-  readonly id: string;
-  readonly path: string;
-  readonly reason: UnadoptedReason;
-  /** One sentence. */
-  readonly message: string;
-  /** Its place in the file; empty when it has none. */
-  readonly where: string;
-}
+/** What `lockstep adopt --output json` prints. */
+export const adoptionDocumentSchema = z.object({
+  /** No file was written: it is what would be done. */
+  dryRun: z.boolean(),
+  /** The working tree, as typed or found. */
+  folder: z.string(),
+  stacks: z.array(stackAdoption),
+});
+export type AdoptionDocument = Published<typeof adoptionDocumentSchema>;

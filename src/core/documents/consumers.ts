@@ -1,25 +1,31 @@
-/** What `lockstep consumers --output json` holds. */
-export interface ConsumersDocument {
-  readonly stacks: readonly StackConsumers[];
-}
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
+
+const consumer = z.object({
+  id: z.string(),
+  /** Where its pod template names it, in words. */
+  places: z.array(z.string()),
+  /** What another content does: its pods restart, its next run reads it, or nothing. */
+  effect: z.enum(["restart", "next-run", "none"]),
+  /** By what, or why nothing. */
+  why: z.string(),
+});
+export type Consumer = Published<typeof consumer>;
 
 /** Who of one stack uses a Secret or ConfigMap. */
-export interface StackConsumers {
-  readonly name: string;
+const stackConsumers = z.object({
+  name: z.string(),
   /** Its id. */
-  readonly id: string;
+  id: z.string(),
   /** As a read of this moment says. */
-  readonly source: "present" | "absent" | "unreadable";
+  source: z.enum(["present", "absent", "unreadable"]),
   /** By key order. */
-  readonly consumers: readonly Consumer[];
-}
+  consumers: z.array(consumer),
+});
+export type StackConsumers = Published<typeof stackConsumers>;
 
-export interface Consumer {
-  readonly id: string;
-  /** Where its pod template names it, in words. */
-  readonly places: readonly string[];
-  /** What another content does: its pods restart, its next run reads it, or nothing. */
-  readonly effect: "restart" | "next-run" | "none";
-  /** By what, or why nothing. */
-  readonly why: string;
-}
+/** What `lockstep consumers --output json` holds. */
+export const consumersSchema = z.object({
+  stacks: z.array(stackConsumers),
+});
+export type ConsumersDocument = Published<typeof consumersSchema>;

@@ -1,42 +1,47 @@
-import type {
-  DriftStatus,
-  RefusalStatus,
-  StackStatus,
-  SuspensionStatus,
-} from "./status-document.ts";
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
+import { driftSchema, stackSchema } from "./status-document.ts";
+
+const words = z.object({
+  /** Who did what where: `kubectl-edit changed spec.replicas from 3 to 5`. */
+  what: z.string(),
+  /** The place as people read it; empty for the whole object. */
+  where: z.string(),
+  /** How certain the name and the time are, and why. */
+  certainty: z.string(),
+  /** What is done about it, or was, or why nothing is. */
+  outcome: z.string(),
+});
 
 /** One difference with what a person asks about it, each in a sentence. */
-export interface Difference extends DriftStatus {
+const difference = driftSchema.extend({
   /** `present`: the cluster has it now. `past`: it was taken back before. */
-  readonly state: "present" | "past";
+  state: z.enum(["present", "past"]),
   /** Whether it makes `lockstep drift` end with exit code 1. */
-  readonly open: boolean;
-  readonly words: DifferenceWords;
-}
+  open: z.boolean(),
+  words,
+});
+export type Difference = Published<typeof difference>;
 
-interface DifferenceWords {
-  /** Who did what where: `kubectl-edit changed spec.replicas from 3 to 5`. */
-  readonly what: string;
-  /** The place as people read it; empty for the whole object. */
-  readonly where: string;
-  /** How certain the name and the time are, and why. */
-  readonly certainty: string;
-  /** What is done about it, or was, or why nothing is. */
-  readonly outcome: string;
-}
+const stack = stackSchema.shape;
 
 /** The differences of one stack. */
-export interface StackDifferences
-  extends Pick<StackStatus, "name" | "revision" | "tip" | "problems"> {
+const differences = z.object({
+  name: stack.name,
+  revision: stack.revision,
+  tip: stack.tip,
   /** How many of them are open. */
-  readonly open: number;
+  open: z.int(),
   /** What is there now by object and path, then what was reverted, the newest first. */
-  readonly differences: readonly Difference[];
-  readonly refusals: readonly RefusalStatus[];
-  readonly suspended?: SuspensionStatus;
-}
+  differences: z.array(difference),
+  problems: stack.problems,
+  refusals: stack.refusals,
+  suspended: stack.suspended,
+});
+export type StackDifferences = Published<typeof differences>;
 
 /** What `lockstep drift --output json` prints. */
-export interface DifferencesDocument {
-  readonly stacks: readonly StackDifferences[];
-}
+export const differencesSchema = z.object({
+  stacks: z.array(differences),
+});
+export type DifferencesDocument = Published<typeof differencesSchema>;

@@ -1,19 +1,24 @@
-/** What `lockstep release --output json` prints. */
-export interface ReleaseDocument {
-  /** The stack that had them; empty where nobody can tell. */
-  readonly stack: string;
-  /** Nothing was written: it is what would be done. */
-  readonly dryRun: boolean;
-  readonly objects: readonly ReleasedObject[];
-}
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
 
-export interface ReleasedObject {
-  readonly id: string;
+const releasedObject = z.object({
+  id: z.string(),
   /**
    * `released`: let go; `gone`: it is not there; `not-ours`: nothing of it is Lockstep's; `refused`: the cluster
    * said no.
    */
-  readonly outcome: "released" | "gone" | "not-ours" | "refused";
+  outcome: z.enum(["released", "gone", "not-ours", "refused"]),
   /** One sentence, empty for what was let go. */
-  readonly message: string;
-}
+  message: z.string(),
+});
+export type ReleasedObject = Published<typeof releasedObject>;
+
+/** What `lockstep release --output json` prints. */
+export const releaseDocumentSchema = z.object({
+  /** The stack that had them; empty where nobody can tell. */
+  stack: z.string(),
+  /** Nothing was written: it is what would be done. */
+  dryRun: z.boolean(),
+  objects: z.array(releasedObject),
+});
+export type ReleaseDocument = Published<typeof releaseDocumentSchema>;

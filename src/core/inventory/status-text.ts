@@ -1,6 +1,5 @@
 import { utf8Size } from "../base/encoding.ts";
-import { statusDocumentSchema } from "../documents/published-schemas.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import { type StackStatus, statusDocumentSchema } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { parseJson } from "../object/json.ts";
 

@@ -1,6 +1,5 @@
 import { takeFitting } from "../base/encoding.ts";
-import type { DriftReport } from "../documents/drift-report.ts";
-import { driftReportSchema } from "../documents/published-schemas.ts";
+import { type DriftReport, driftReportSchema } from "../documents/drift-report.ts";
 import { isJsonList, isJsonObject } from "../object/json.ts";
 
 /**

@@ -1,6 +1,6 @@
+import { z } from "zod";
 import { driftIdentity } from "../documents/drift-entries.ts";
-import { queuedDriftsSchema } from "../documents/published-schemas.ts";
-import type { DriftStatus } from "../documents/status-document.ts";
+import { type DriftStatus, driftSchema } from "../documents/status-document.ts";
 import { parseJsonText } from "../object/json-text.ts";
 
 /** What was seen since the last commit of a report. Plain data, so that it can be kept over a restart. */
@@ -89,6 +89,9 @@ export function renderQueue({ passed, present = [] }: ReportQueue): string {
   }
   return kept.length === 0 ? "" : `[${kept.toReversed().join(",")}]`;
 }
+
+/** Drifts that wait for the ledger, as the parent keeps them. */
+const queuedDriftsSchema = z.array(driftSchema).max(10_000);
 
 /** The queue that an earlier run left. Other people can write that: what has another form counts as nothing. */
 export function readQueue(text: string): ReportQueue {

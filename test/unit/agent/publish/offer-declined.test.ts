@@ -1,8 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { statusDocumentSchema } from "../../../../src/core/documents/published-schemas.ts";
-import type { DeclinedStatus } from "../../../../src/core/documents/status-document.ts";
+import {
+  type DeclinedStatus,
+  statusDocumentSchema,
+} from "../../../../src/core/documents/status-document.ts";
 import type { FakeStack } from "../../../support/agent/fake-stack.ts";
 import { EVERY_MS, openOffering, pass, revert } from "../../../support/agent/offer-world.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";

@@ -1,17 +1,13 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import {
-  adoptionDocumentSchema,
-  blameSchema,
-  consumersSchema,
-  differencesSchema,
-  disownDocumentSchema,
-} from "../../../../src/core/documents/published-answers.ts";
-import {
-  driftReportSchema,
-  releaseDocumentSchema,
-  statusDocumentSchema,
-} from "../../../../src/core/documents/published-schemas.ts";
+import { adoptionDocumentSchema } from "../../../../src/core/documents/adoption-document.ts";
+import { blameSchema } from "../../../../src/core/documents/blame.ts";
+import { consumersSchema } from "../../../../src/core/documents/consumers.ts";
+import { differencesSchema } from "../../../../src/core/documents/difference.ts";
+import { disownDocumentSchema } from "../../../../src/core/documents/disown-document.ts";
+import { driftReportSchema } from "../../../../src/core/documents/drift-report.ts";
+import { releaseDocumentSchema } from "../../../../src/core/documents/release-document.ts";
+import { statusDocumentSchema } from "../../../../src/core/documents/status-document.ts";
 import { renderReportJson } from "../../../../src/core/report/json-report.ts";
 import { formatJson } from "../../../support/documents/format-json.ts";
 import { driftReport } from "../../../support/documents/report-builder.ts";
