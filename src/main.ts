@@ -33,7 +33,7 @@ import { Receiver } from "./adapters/notifications/receiver.ts";
 import { abandonRenders } from "./adapters/render/process/exit.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
-import { type PreviewPorts } from "./agent/previews/planner.ts";
+import type { PreviewPorts } from "./agent/previews/planner.ts";
 import { PreviewPublisher } from "./agent/previews/publisher.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { makeSetup } from "./agent/runtime/setup.ts";
@@ -44,14 +44,12 @@ import type { OpenedStack, Outside, StackToOpen } from "./cli/context/outside.ts
 import { openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { siblingPreview } from "./cli/context/sibling-preview.ts";
 import { runCommand } from "./cli/dispatch.ts";
-import { detailOf, renderProblems, renderRefusal } from "./cli/output/errors.ts";
+import { detailOf, renderProblems, showRefusal } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
-import { renderJson } from "./cli/output/json.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
 import { AgentError } from "./core/base/errors.ts";
 import type { Problem } from "./core/base/problem.ts";
-import type { AgentConfig, StackConfig } from "./core/config/agent-config.ts";
-import { type PullRequestConfig } from "./core/config/agent-config.ts";
+import type { AgentConfig, PullRequestConfig, StackConfig } from "./core/config/agent-config.ts";
 import { EmbeddedError } from "./embedded/base/embedded-error.ts";
 import type { OpenEmbedded } from "./embedded/open-embedded.ts";
 import type { SourcePort } from "./ports/source-port.ts";
@@ -97,7 +95,8 @@ export async function main(
 ): Promise<number> {
   reduceMemoryUse(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
-  listenForDefects();
+  // What was thrown where nobody waits for it, such as in a timer, is a defect.
+  process.on("uncaughtException", (error) => process.exit(endWith(error, "text")));
   process.once("exit", abandonRenders);
   // An agent that is told to end has done its work; a command that is broken off has not.
   listenForSignals(command.name === "run" ? EXIT_CODES.inSync : EXIT_CODES.open);
@@ -106,7 +105,7 @@ export async function main(
   try {
     return await runCommand(command, makeOutside(command, version));
   } catch (error) {
-    return endWith(error, "output" in command ? command.output : "text");
+    return endWith(error, command.output);
   } finally {
     await connection?.cluster.close();
     await embedded?.then(
@@ -116,6 +115,10 @@ export async function main(
     );
     clearInterval(heart);
   }
+}
+
+function stdout(text: string): void {
+  process.stdout.write(text);
 }
 
 function useLogFormat(format: "text" | "json"): void {
@@ -130,17 +133,10 @@ function useLogFormat(format: "text" | "json"): void {
 function endWith(error: unknown, output: "text" | "json"): number {
   if (error instanceof AgentError || error instanceof EmbeddedError) {
     const refusal = { id: "", code: error.code, message: error.message };
-    if (output === "json") process.stdout.write(renderJson({ stacks: [], refusals: [refusal] }));
-    screen.write(renderRefusal(refusal, screen.palette));
-    return EXIT_CODES.refused;
+    return showRefusal({ output }, refusal, { stdout, stderr: screen });
   }
   log.error(`internal error; please report it: ${detailOf(error)}`);
   return EXIT_CODES.defect;
-}
-
-/** What was thrown where nobody waits for it, such as in a timer, is a defect. */
-function listenForDefects(): void {
-  process.on("uncaughtException", (error) => process.exit(endWith(error, "text")));
 }
 
 /** The first signal asks for a clean end, the second one does not ask, nor does the clock. */
@@ -164,7 +160,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
   const configFolder = dirname(resolve(command.config));
   return {
     readConfig: readConfigFile,
-    watchConfig: (path, take) => watchText(path, take),
+    watchConfig: watchText,
     async disconnect() {
       await connection?.cluster.close();
       connection = undefined;
@@ -173,7 +169,21 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       openWholeStack({ config, stack, configFolder, version, preview }),
     openSource: (config, stack, preview = {}) =>
       sourceOf(stack, surroundingsOf(config, stack, configFolder), preview),
-    ...makeSetupTools(configFolder, version),
+    inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
+    openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
+    locateSource: async (typed, folders) =>
+      locateSource(typed, folders, {
+        ...environment,
+        workDir: await temporaryFolder(),
+        configFolder: process.cwd(),
+        token: tokenOf(typed),
+      }),
+    checkPush: async (config, stack) =>
+      checkPushAccess(stack.source, surroundingsOf(config, stack, configFolder)),
+    createFile: createConfigFile,
+    temporaryFolder,
+    isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
+    version,
     openRenderers: (config, stack) =>
       openRenderers(stack, surroundingsOf(config, stack, configFolder), process.env),
     findFolder: openFolder,
@@ -205,45 +215,11 @@ function makeOutside(command: { readonly config: string }, version: string): Out
     schedule: cronSchedule,
     log,
     redirectLog: screen.log === undefined ? outlet.redirect : () => () => undefined,
-    stdout: (text) => {
-      process.stdout.write(text);
-    },
+    stdout,
     stderr: screen,
     palette: choosePalette({ isTerminal: process.stdout.isTTY, ...environment }),
     now: () => clock.now(),
     signal: ending.signal,
-  };
-}
-
-type SetupTools = Pick<
-  Outside,
-  | "inspect"
-  | "openForge"
-  | "locateSource"
-  | "checkPush"
-  | "createFile"
-  | "temporaryFolder"
-  | "isInPod"
-  | "version"
->;
-
-function makeSetupTools(configFolder: string, version: string): SetupTools {
-  return {
-    inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
-    openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
-    locateSource: async (typed, folders) =>
-      locateSource(typed, folders, {
-        ...environment,
-        workDir: await temporaryFolder(),
-        configFolder: process.cwd(),
-        token: tokenOf(typed),
-      }),
-    checkPush: async (config, stack) =>
-      checkPushAccess(stack.source, surroundingsOf(config, stack, configFolder)),
-    createFile: createConfigFile,
-    temporaryFolder,
-    isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
-    version,
   };
 }
 

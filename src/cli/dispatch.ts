@@ -1,4 +1,4 @@
-import type { Command } from "./arguments/command.ts";
+import type { Command, CommandOf } from "./arguments/command.ts";
 import { adoptDrift } from "./commands/adopt.ts";
 import { showBlame } from "./commands/blame.ts";
 import { runCluster } from "./commands/cluster.ts";
@@ -40,10 +40,7 @@ export async function runCommand(command: Doing, outside: Outside): Promise<numb
   return namesObjects ? runOnObjects(command, outside) : runOnStacks(command, outside);
 }
 
-async function runOnSource(
-  command: Extract<Doing, { name: "plan" | "sync" }>,
-  outside: Outside,
-): Promise<number> {
+async function runOnSource(command: CommandOf<"plan" | "sync">, outside: Outside): Promise<number> {
   const { source, mayBeStack } = command;
   const file = mayBeStack === true ? await outside.readConfig(command.config) : undefined;
   const isStack =

@@ -130,3 +130,5 @@ export type Command =
       /** Nothing that was typed asks for one: a folder can be checked without. */
       readonly isConfigOptional: boolean;
     });
+
+export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;

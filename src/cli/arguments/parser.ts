@@ -5,6 +5,7 @@ import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { findConflicts } from "./conflicts.ts";
+import { invalid } from "./problems.ts";
 import { buildProgram, type Heard } from "./program.ts";
 import { commandOf, textOf, timeoutOf, type Values } from "./values.ts";
 
@@ -37,7 +38,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
 
 function completionOf(shell: string, program: Program): Parsed<Command> {
   if (!SHELLS.includes(shell)) {
-    return refuse([argumentProblem(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`)]);
+    return argumentProblem(`unknown shell "${shell}"`, `one of ${SHELLS.join(", ")}`);
   }
   return { ok: true, value: { name: "completion", text: completionScript(shell, program) } };
 }
@@ -61,15 +62,15 @@ function answerEnd(error: CommanderError, asked: Asked): Parsed<Command> {
         ? { ok: true, value: { name: "help", text } }
         : noCommand(asked.program, asked.argv);
     case "commander.unknownCommand":
-      return refuse([unknownCommand(quotedIn(error), asked.program)]);
+      return unknownCommand(quotedIn(error), asked.program);
     case "commander.unknownOption":
-      return refuse([unknownOption(quotedIn(error), asked)]);
+      return unknownOption(quotedIn(error), asked);
     case "commander.optionMissingArgument":
-      return refuse([argumentProblem(`${quotedIn(error)} has no value`, "a value after it")]);
+      return argumentProblem(`${quotedIn(error)} has no value`, "a value after it");
     case "commander.missingArgument":
-      return refuse([missingArgument(quotedIn(error), asked)]);
+      return missingArgument(quotedIn(error), asked);
     case "commander.excessArguments":
-      return refuse([excessArguments(asked)]);
+      return excessArguments(asked);
     default:
       throw error;
   }
@@ -84,28 +85,28 @@ function quotedIn({ message }: CommanderError): string {
 function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
   const [first, second] = argv;
   return first === "help" && second !== undefined
-    ? refuse([unknownCommand(second, program)])
-    : refuse([argumentProblem("no command given", listOf(program))]);
+    ? unknownCommand(second, program)
+    : argumentProblem("no command given", listOf(program));
 }
 
-function missingArgument(name: string, asked: Asked): Problem {
+function missingArgument(name: string, asked: Asked): Parsed<never> {
   const command = asked.heard.command?.name() ?? asked.program.name();
   return argumentProblem(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
 }
 
-function excessArguments(asked: Asked): Problem {
+function excessArguments(asked: Asked): Parsed<never> {
   const chosen = asked.heard.command ?? asked.program;
   const count = chosen.registeredArguments.length === 0 ? "no arguments" : "one argument";
   const what = `${chosen.name()} takes ${count}`;
   return argumentProblem(what, `the arguments listed by "${helpCommand(asked)}"`);
 }
 
-function unknownCommand(name: string, program: Program): Problem {
+function unknownCommand(name: string, program: Program): Parsed<never> {
   const names = program.commands.map((command) => command.name());
   return argumentProblem(`unknown command "${name}"`, suggest(name, names) ?? listOf(program));
 }
 
-function unknownOption(written: string, asked: Asked): Problem {
+function unknownOption(written: string, asked: Asked): Parsed<never> {
   const [flag = ""] = written.split("=");
   const commands = [asked.program, asked.heard.command].filter((each) => each !== undefined);
   const known = commands
@@ -144,7 +145,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...findConflicts(command, values),
     ...findWrongEnd(values),
   ];
-  if (problems.length > 0) return refuse(problems);
+  if (problems.length > 0) return { ok: false, problems };
   return { ok: true, value: commandOf(command, values) };
 }
 
@@ -173,13 +174,8 @@ function findWrongOutput(name: string, values: Values): readonly Problem[] {
 function findWrongLogFormat(values: Values): readonly Problem[] {
   const written = textOf(values, "logFormat") ?? "text";
   if (written === "text" || written === "json") return [];
-  return [
-    {
-      where: "--log-format",
-      what: `invalid log format ${JSON.stringify(written)}`,
-      expected: "text or json",
-    },
-  ];
+  const what = `invalid log format ${JSON.stringify(written)}`;
+  return [{ where: "--log-format", what, expected: "text or json" }];
 }
 
 function findWrongTimeout(values: Values): readonly Problem[] {
@@ -225,10 +221,6 @@ function isMoment(text: string): boolean {
   return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
 }
 
-function argumentProblem(what: string, expected: string): Problem {
-  return { where: "arguments", what, expected };
-}
-
-function refuse(problems: readonly Problem[]): Parsed<Command> {
-  return { ok: false, problems };
+function argumentProblem(what: string, expected: string): Parsed<never> {
+  return invalid("arguments", what, expected);
 }

@@ -127,30 +127,6 @@ function addQuestions(program: Program): void {
     .argument("<id>", "an object ID, such as Secret/shop/db or ConfigMap/shop/settings");
 }
 
-function addDisown(program: Program): void {
-  program
-    .command("disown")
-    .description("remove the owner references that Wave added to a Secret or ConfigMap")
-    .argument("<id>", "an object ID, such as Secret/shop/db or ConfigMap/shop/settings")
-    .option("--dry-run", "only show which owner references would be removed");
-}
-
-function addAdopt(program: Program): void {
-  program
-    .command("adopt")
-    .description("copy drift from the cluster into the manifests of a Git working tree")
-    .argument(
-      "[ids...]",
-      "limit to these objects, such as Deployment.apps/shop/web or ConfigMap/shop/settings",
-    )
-    .option(
-      "--folder <folder>",
-      "the root of the working tree (default: the local source, or the current folder)",
-    )
-    .option("--include-rights", "also adopt changes to RBAC and admission webhooks")
-    .option("--dry-run", "show the diff without editing files");
-}
-
 function addCommands(program: Program): void {
   program
     .command("run")
@@ -194,7 +170,19 @@ function addCommands(program: Program): void {
     .option("--commit <id>", "the full SHA of the commit (required)")
     .option("--timeout <duration>", "maximum time to wait", "10m");
   addQuestions(program);
-  addAdopt(program);
+  program
+    .command("adopt")
+    .description("copy drift from the cluster into the manifests of a Git working tree")
+    .argument(
+      "[ids...]",
+      "limit to these objects, such as Deployment.apps/shop/web or ConfigMap/shop/settings",
+    )
+    .option(
+      "--folder <folder>",
+      "the root of the working tree (default: the local source, or the current folder)",
+    )
+    .option("--include-rights", "also adopt changes to RBAC and admission webhooks")
+    .option("--dry-run", "show the diff without editing files");
   addOrders(program);
   program
     .command("cluster")
@@ -230,5 +218,9 @@ function addOrders(program: Program): void {
     .argument("<id>", "an object such as Deployment.apps/shop/web, or the name of a stack")
     .option("--dry-run", "only show what would be released")
     .option("--timeout <duration>", "maximum time to wait for a running agent", "1m");
-  addDisown(program);
+  program
+    .command("disown")
+    .description("remove the owner references that Wave added to a Secret or ConfigMap")
+    .argument("<id>", "an object ID, such as Secret/shop/db or ConfigMap/shop/settings")
+    .option("--dry-run", "only show which owner references would be removed");
 }

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { Command, CommandOptions, PreviewOf, SourceOptions } from "./command.ts";
+import type { Command, CommandOf, CommandOptions, PreviewOf, SourceOptions } from "./command.ts";
 import { STACK_COMMANDS } from "./program.ts";
 
 /** What Commander made of the options, by their long names. */
@@ -9,20 +9,36 @@ export type Values = Readonly<Record<string, unknown>>;
 /** The command that was typed, its options checked already. */
 export function commandOf(command: Program, values: Values): Command {
   const options = optionsOf(values);
-  const [stack] = command.args;
+  const [argument = ""] = command.args;
+  const isDryRun = values["dryRun"] === true;
   const name = command.name();
   switch (name) {
     case "adopt":
+      return {
+        ...options,
+        name,
+        ids: command.args,
+        folder: textOf(values, "folder"),
+        isDryRun,
+        includesRights: values["includeRights"] === true,
+      };
     case "blame":
     case "consumers":
+      return { ...options, name, id: argument };
     case "disown":
-      return commandOnObjects(command, name, values);
+      return { ...options, name, id: argument, isDryRun };
     case "suspend":
-      return { ...options, name, stack, ...suspensionOf(values) };
+      return {
+        ...options,
+        name,
+        stack: argument,
+        reason: textOf(values, "reason") ?? "",
+        until: textOf(values, "until"),
+      };
     case "resume":
-      return { ...options, name, stack };
+      return { ...options, name, stack: argument };
     case "release":
-      return { ...options, name, target: stack ?? "", ...releaseOf(values) };
+      return { ...options, name, target: argument, isDryRun, timeoutMs: timeoutOf(values) };
     case "init":
       return {
         ...options,
@@ -30,7 +46,7 @@ export function commandOf(command: Program, values: Values): Command {
         ...sourceOf(command, values),
         from: textOf(values, "from"),
         filename: textOf(values, "filename"),
-        isDryRun: values["dryRun"] === true,
+        isDryRun,
       };
     case "install":
       return { ...options, name, image: textOf(values, "image"), format: String(values["output"]) };
@@ -63,42 +79,6 @@ export function sourceOf(command: Program, values: Values): SourceOptions {
   if (mayBeStack && (isConfigNamed(command) || values["stack"] !== undefined)) return {};
   const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => textOf(values, key));
   return { source: { location, ref, path, tokenEnv }, mayBeStack };
-}
-
-function commandOnObjects(
-  command: Program,
-  name: "adopt" | "blame" | "consumers" | "disown",
-  values: Values,
-): Command {
-  const options = optionsOf(values);
-  const [id = ""] = command.args;
-  switch (name) {
-    case "adopt":
-      return { ...options, name, ids: command.args, ...adoptionOf(values) };
-    case "disown":
-      return { ...options, name, id, isDryRun: values["dryRun"] === true };
-    case "blame":
-    case "consumers":
-      return { ...options, name, id };
-  }
-}
-
-function suspensionOf(values: Values): { reason: string; until: string | undefined } {
-  return { reason: textOf(values, "reason") ?? "", until: textOf(values, "until") };
-}
-
-function adoptionOf(
-  values: Values,
-): Pick<Extract<Command, { name: "adopt" }>, "folder" | "isDryRun" | "includesRights"> {
-  return {
-    folder: textOf(values, "folder"),
-    isDryRun: values["dryRun"] === true,
-    includesRights: values["includeRights"] === true,
-  };
-}
-
-function releaseOf(values: Values): { isDryRun: boolean; timeoutMs: number } {
-  return { isDryRun: values["dryRun"] === true, timeoutMs: timeoutOf(values) };
 }
 
 function otherCommandOf(command: Program, values: Values): Command {
@@ -155,7 +135,7 @@ function otherCommandOf(command: Program, values: Values): Command {
 function pathOf(
   command: Program,
   { stack }: CommandOptions,
-): Pick<Extract<Command, { name: "validate" }>, "path" | "isConfigOptional"> {
+): Pick<CommandOf<"validate">, "path" | "isConfigOptional"> {
   const [path] = command.args;
   const isNamed = isConfigNamed(command);
   return { path, isConfigOptional: path !== undefined && !isNamed && stack === undefined };

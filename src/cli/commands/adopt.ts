@@ -10,23 +10,22 @@ import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import type { AdoptionDocument, StackAdoption } from "../../core/documents/adoption-document.ts";
 import type { Drift } from "../../core/drift/drift.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
 import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withAllStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
-import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
-import { findingLine } from "../status/faults.ts";
+import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
+import { findingLine, listErrors } from "../status/faults.ts";
 import type { Line } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
-import type { Palette } from "../terminal/palette.ts";
+import { paintSections } from "../terminal/paint.ts";
+import type { View } from "../terminal/view.ts";
 
-type Adopting = Extract<Command, { readonly name: "adopt" }>;
+type Adopting = CommandOf<"adopt">;
 
 /**
  * `adopt`: what others changed in the cluster, as an edit of the files of a working tree. Writes nothing to the cluster, and
@@ -56,9 +55,7 @@ export async function adoptDrift(
     folder: tree.value.folder,
     stacks,
   };
-  outside.stdout(
-    command.output === "json" ? renderJson(document) : renderAdoption(document, outside.palette),
-  );
+  showDocument(command, document, outside, renderAdoption);
   return chooseCode(document);
 }
 
@@ -143,26 +140,23 @@ async function readFiles(
 }
 
 function chooseCode({ stacks }: AdoptionDocument): number {
-  const isUnknown = stacks.some(({ refusals }) => refusals.some(({ id }) => id === ""));
-  if (isUnknown) return EXIT_CODES.refused;
+  if (stacks.some(isRefused)) return EXIT_CODES.refused;
   if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.problem;
   const isLeft = stacks.some(({ refused, refusals }) => refused.length > 0 || refusals.length > 0);
   return isLeft ? EXIT_CODES.open : EXIT_CODES.inSync;
 }
 
 /** The edit, or why there is none, by drift; with `--dry-run` the lines as well. */
-function renderAdoption(document: AdoptionDocument, palette: Palette): string {
-  return document.stacks
-    .map((stack) => paintLines(listAdoption(stack, document), palette))
-    .join("\n");
+function renderAdoption(document: AdoptionDocument, { palette }: View): string {
+  const sections = document.stacks.map((stack) => listAdoption(stack, document));
+  return paintSections(sections, palette);
 }
 
 function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonly Line[] {
   const { dryRun } = document;
   return [
     [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, document)}`],
-    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
+    ...listErrors(stack),
     ...stack.edited.map((each) =>
       findingLine(
         dryRun ? "would edit" : "edited",
@@ -185,7 +179,7 @@ function headlineOf(
   { edited, refused, files, refusals, revision }: StackAdoption,
   { dryRun, folder }: AdoptionDocument,
 ): string {
-  if (refusals.some(({ id }) => id === "")) {
+  if (isRefused({ refusals })) {
     return "drift is unknown because the cluster or the repository could not be read";
   }
   if (revision === "") return "no active revision yet";

@@ -1,6 +1,4 @@
-import stringWidth from "string-width";
 import { type BlameAnswer, blameObject } from "../../agent/operations/blame.ts";
-import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import type {
   Blame,
@@ -11,36 +9,62 @@ import type {
 } from "../../core/documents/blame.ts";
 import { valueText } from "../../core/messages/drift.ts";
 import { parseObjectId } from "../../core/object/object-id.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
 import { showProblems, showRefusal } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
 import { ageText } from "../status/age.ts";
-import { padText } from "../terminal/fit.ts";
+import { padText, widest } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { paintLines } from "../terminal/paint.ts";
-import { printable } from "../terminal/printable.ts";
 import type { View } from "../terminal/view.ts";
-
-type Blaming = Extract<Command, { readonly name: "blame" }>;
 
 const ID = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
 
 /** `blame <id>`: who owns which field of a live object. Writes nothing. @returns the exit code. */
 export async function showBlame(
-  command: Blaming,
+  command: CommandOf<"blame">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
-  const id = parseObjectId(command.id);
-  if (id === undefined) {
-    return showProblems(command, [problemOf(command, "invalid object ID", ID)], outside);
+  function reject(what: string, expected: string): number {
+    return showProblems(command, [{ where: command.id, what, expected }], outside);
   }
+  const id = parseObjectId(command.id);
+  if (id === undefined) return reject("invalid object ID", ID);
   const answers = await withStacks(loaded, outside, async ({ stack }) => blameObject(stack, id));
-  return showAnswer(command, chooseAnswer(answers), { loaded, outside });
+  const [answer] = answers.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const managed = `an object managed by ${loaded.stacks.map(({ name }) => name).join(", ")}`;
+  switch (answer?.kind) {
+    case "found":
+      showDocument(command, answer.blame, outside, renderBlame);
+      return EXIT_CODES.inSync;
+    case "missing":
+      reject(
+        `is in Git (stack ${answer.stack}) but not in the cluster`,
+        "a live object; run lockstep sync to create it",
+      );
+      return EXIT_CODES.open;
+    case "unmanaged":
+      return reject(
+        "exists in the cluster but is not managed by any stack, so changes to it are not reverted",
+        managed,
+      );
+    case "unreadable": {
+      const refusal = { id: answer.id, code: "unreadable", message: answer.reason };
+      return showRefusal(command, refusal, outside);
+    }
+    case "unknown":
+      // Where nobody knows what Git has, that is what is told.
+      if (answer.refusal !== undefined) return showRefusal(command, answer.refusal, outside);
+      if (answer.problems.length > 0) return showProblems(command, answer.problems, outside);
+      return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);
+    case undefined:
+      return EXIT_CODES.problem;
+  }
 }
 
 /** The answer that says most: the object itself, then that it should be there, then why nobody can say. */
@@ -52,76 +76,10 @@ const ORDER: readonly BlameAnswer["kind"][] = [
   "unknown",
 ];
 
-function chooseAnswer(answers: readonly BlameAnswer[]): BlameAnswer | undefined {
-  const [best] = answers.toSorted((a, b) => rankOf(a) - rankOf(b));
-  return best;
-}
-
 /** What Git has comes before what a stack only has left in the cluster. */
 function rankOf(answer: BlameAnswer): number {
   const isLeft = answer.kind === "found" && !answer.blame.inGit;
   return ORDER.indexOf(answer.kind) + (isLeft ? 0.5 : 0);
-}
-
-function showAnswer(
-  command: Blaming,
-  answer: BlameAnswer | undefined,
-  { loaded, outside }: { readonly loaded: LoadedConfig; readonly outside: Outside },
-): number {
-  const stacks = loaded.stacks.map(({ name }) => name).join(", ");
-  switch (answer?.kind) {
-    case "found": {
-      const view = { nowMs: outside.now(), palette: outside.palette };
-      const { blame } = answer;
-      outside.stdout(command.output === "json" ? renderJson(blame) : renderBlame(blame, view));
-      return EXIT_CODES.inSync;
-    }
-    case "missing": {
-      const what = `is in Git (stack ${answer.stack}) but not in the cluster`;
-      showProblems(
-        command,
-        [problemOf(command, what, "a live object; run lockstep sync to create it")],
-        outside,
-      );
-      return EXIT_CODES.open;
-    }
-    case "unmanaged": {
-      const what =
-        "exists in the cluster but is not managed by any stack, so changes to it are not reverted";
-      return showProblems(
-        command,
-        [problemOf(command, what, `an object managed by ${stacks}`)],
-        outside,
-      );
-    }
-    case "unreadable":
-      return showRefusal(
-        command,
-        { id: answer.id, code: "unreadable", message: answer.reason },
-        outside,
-      );
-    case "unknown":
-      return showUnknown(command, answer, { stacks, outside });
-    case undefined:
-      return EXIT_CODES.problem;
-  }
-}
-
-/** Where nobody knows what Git has, that is what is told. */
-function showUnknown(
-  command: Blaming,
-  { problems, refusal }: Extract<BlameAnswer, { kind: "unknown" }>,
-  { stacks, outside }: { readonly stacks: string; readonly outside: Outside },
-): number {
-  if (refusal !== undefined) return showRefusal(command, refusal, outside);
-  if (problems.length > 0) return showProblems(command, problems, outside);
-  const what = "not found in the cluster or in Git";
-  const expected = `an object managed by ${stacks}, as shown by lockstep graph`;
-  return showProblems(command, [problemOf(command, what, expected)], outside);
-}
-
-function problemOf({ id }: Blaming, what: string, expected: string): Problem {
-  return { where: id, what, expected };
 }
 
 /** Columns of the longest manager that is not cut off the table by its own length. */
@@ -139,27 +97,16 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
   ];
   const who = Math.min(WHO_MAX, widest(rows.map((row) => row.who)));
   const age = widest(rows.map((row) => row.age));
-  return paintLines(
-    [
-      headOf(blame),
-      ...(blame.isStripped
-        ? [
-            [
-              "  managedFields is empty (reset or stripped), so the field owners are unknown",
-            ] as Line,
-          ]
-        : []),
-      ...rows.map(
-        (row): Line => [
-          "  ",
-          { text: padText(row.who, who), tone: row.tone },
-          `  ${padText(row.age, age)}  ${row.what}`,
-          ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
-        ],
-      ),
+  const stripped = "  managedFields is empty (reset or stripped), so the field owners are unknown";
+  const table = rows.map(
+    (row): Line => [
+      "  ",
+      { text: padText(row.who, who), tone: row.tone },
+      `  ${padText(row.age, age)}  ${row.what}`,
+      ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
     ],
-    palette,
   );
+  return paintLines([headOf(blame), ...(blame.isStripped ? [[stripped]] : []), ...table], palette);
 }
 
 function headOf(blame: Blame): Line {
@@ -247,8 +194,4 @@ function nameOf({
   subresource,
 }: Pick<OwnerBlame, "manager" | "operation" | "subresource">): string {
   return [manager, operation, subresource].filter((part) => part !== "").join(" ");
-}
-
-function widest(texts: readonly string[]): number {
-  return Math.max(0, ...texts.map((text) => stringWidth(printable(text))));
 }

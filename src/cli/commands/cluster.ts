@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import type { Outside } from "../context/outside.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -9,7 +10,7 @@ import { shellText } from "../terminal/shell-quote.ts";
 export async function runCluster(config: AgentConfig, outside: Outside): Promise<number> {
   const { isOwn, kubeconfig } = await outside.openEmbedded(config);
   outside.stdout(paintLines(linesOf(kubeconfig, isOwn), outside.palette));
-  if (isOwn) await untilAborted(outside.signal);
+  if (isOwn && !outside.signal.aborted) await once(outside.signal, "abort");
   return EXIT_CODES.inSync;
 }
 
@@ -36,11 +37,4 @@ const TO_TRY: readonly Line[] = [
 function command(text: string, note = ""): Line {
   const comment = note === "" ? "" : `  # ${note}`;
   return ["  ", { text, tone: "strong" }, { text: comment, tone: "faint" }];
-}
-
-async function untilAborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }

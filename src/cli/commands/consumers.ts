@@ -1,27 +1,25 @@
-import { type ConsumersAnswer, findConsumers } from "../../agent/operations/consumers.ts";
+import { findConsumers } from "../../agent/operations/consumers.ts";
 import { countText } from "../../core/base/text.ts";
 import type {
   Consumer,
   ConsumersDocument,
   StackConsumers,
 } from "../../core/documents/consumers.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
 import { showProblems, showRefusal } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
 import type { Line, Tone } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
-import type { Palette } from "../terminal/palette.ts";
-
-type Asking = Extract<Command, { readonly name: "consumers" }>;
+import { paintSections } from "../terminal/paint.ts";
+import type { View } from "../terminal/view.ts";
 
 /** `consumers <id>`: which workloads use a Secret or ConfigMap. Writes nothing. @returns the exit code. */
 export async function showConsumers(
-  command: Asking,
+  command: CommandOf<"consumers">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
@@ -30,29 +28,16 @@ export async function showConsumers(
   const id = parsed.value;
   const answers = await withStacks(loaded, outside, async ({ stack }) => findConsumers(stack, id));
   const unknown = answers.find((each) => each.kind === "unknown");
-  if (unknown !== undefined) return showUnknown(command, unknown, outside);
+  if (unknown?.refusal !== undefined) return showRefusal(command, unknown.refusal, outside);
+  if (unknown !== undefined) return showProblems(command, unknown.problems, outside);
   const stacks = answers.flatMap((each) => (each.kind === "known" ? [each.answer] : []));
-  const text =
-    command.output === "json"
-      ? renderJson({ stacks })
-      : renderConsumers({ stacks }, outside.palette);
-  outside.stdout(text);
+  showDocument(command, { stacks }, outside, renderConsumers);
   return EXIT_CODES.inSync;
 }
 
-function showUnknown(
-  command: Asking,
-  { problems, refusal }: Extract<ConsumersAnswer, { kind: "unknown" }>,
-  outside: Outside,
-): number {
-  return refusal === undefined
-    ? showProblems(command, problems, outside)
-    : showRefusal(command, refusal, outside);
-}
-
 /** Who uses a Secret or ConfigMap, stack by stack: the workload, what another content does to it, and where it names it. */
-function renderConsumers({ stacks }: ConsumersDocument, palette: Palette): string {
-  return stacks.map((stack) => paintLines([...linesOf(stack)], palette)).join("\n");
+function renderConsumers({ stacks }: ConsumersDocument, { palette }: View): string {
+  return paintSections(stacks.map(linesOf), palette);
 }
 
 const SOURCES: Readonly<Record<StackConsumers["source"], string>> = {

@@ -1,19 +1,17 @@
 import { disownSource } from "../../agent/operations/disown.ts";
 import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
-import type { Line } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
-import type { Palette } from "../terminal/palette.ts";
-
-type Disowning = Extract<Command, { readonly name: "disown" }>;
+import type { Line, Tone } from "../terminal/line.ts";
+import { paintSections } from "../terminal/paint.ts";
+import type { View } from "../terminal/view.ts";
 
 /**
  * `disown <id>`: takes from a Secret or ConfigMap the owners that Wave gave it. @returns the exit code.
@@ -21,7 +19,7 @@ type Disowning = Extract<Command, { readonly name: "disown" }>;
  * @throws {ClusterError} when the cluster refuses it.
  */
 export async function showDisowned(
-  command: Disowning,
+  command: CommandOf<"disown">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
@@ -32,36 +30,29 @@ export async function showDisowned(
   const stacks = await withStacks(loaded, outside, async ({ stack }) =>
     disownSource(stack, id, { isDryRun }),
   );
-  outside.stdout(
-    command.output === "json" ? renderJson({ stacks }) : renderDisown({ stacks }, outside.palette),
-  );
+  showDocument(command, { stacks }, outside, renderDisown);
   return EXIT_CODES.inSync;
 }
 
 /** Which workloads own a Secret or ConfigMap no more, stack by stack, and what is left to do. */
-function renderDisown({ stacks }: DisownDocument, palette: Palette): string {
-  return stacks.map((stack) => paintLines([...linesOf(stack)], palette)).join("\n");
+function renderDisown({ stacks }: DisownDocument, { palette }: View): string {
+  return paintSections(stacks.map(linesOf), palette);
 }
+
+const FINALIZER_NOTE = `has the finalizer ${WAVE_FINALIZER}, which blocks its deletion once Wave is uninstalled`;
 
 function linesOf(stack: StackDisown): readonly Line[] {
   const { disowned, finalizers, id, kept, name } = stack;
   return [
     [`${name}: `, { text: id, tone: "strong" }, summaryOf(stack)],
-    ...disowned.map((each): Line => [{ text: `  ${each}`, tone: "good" }]),
-    ...finalizers.map(
-      (each): Line => [
-        {
-          text: `  ${each} has the finalizer ${WAVE_FINALIZER}, which blocks its deletion once Wave is uninstalled`,
-          tone: "wait",
-        },
-      ],
-    ),
-    ...kept.map(
-      (each): Line => [
-        { text: `  ${each} still owns it: not a workload of this stack`, tone: "faint" },
-      ],
-    ),
+    ...disowned.map((each) => item(each, "good")),
+    ...finalizers.map((each) => item(`${each} ${FINALIZER_NOTE}`, "wait")),
+    ...kept.map((each) => item(`${each} still owns it: not a workload of this stack`, "faint")),
   ];
+}
+
+function item(text: string, tone: Tone): Line {
+  return [{ text: `  ${text}`, tone }];
 }
 
 function summaryOf({ disowned, dryRun, source }: StackDisown): string {

@@ -7,38 +7,35 @@ import type {
 } from "../../core/documents/difference.ts";
 import { findDriftTime } from "../../core/documents/drift-entries.ts";
 import { isTipRefused } from "../../core/documents/status-predicates.ts";
-import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
-import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
+import { showDocument } from "../output/document.ts";
+import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
 import { ageText } from "../status/age.ts";
-import { findingLine } from "../status/faults.ts";
+import { listErrors } from "../status/faults.ts";
+import { moreText } from "../status/remarks.ts";
 import type { Line } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintSections } from "../terminal/paint.ts";
 import type { View } from "../terminal/view.ts";
 
 /** `drift`: how the cluster differs from Git, in words. Writes nothing. @returns the exit code. */
 export async function showDrift(
-  { output }: CommandOptions,
+  command: CommandOptions,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
   const stacks = await withStacks(loaded, outside, async ({ stack }) => findDifferences(stack));
-  const document = { stacks };
-  const view = { nowMs: outside.now(), palette: outside.palette };
-  outside.stdout(output === "json" ? renderJson(document) : renderDifferences(document, view));
+  showDocument(command, { stacks }, outside, renderDifferences);
   return chooseCode(stacks);
 }
 
 /** An object that the cluster refuses to judge may differ as well: that is not "none". */
 function chooseCode(stacks: readonly StackDifferences[]): number {
-  const refusals = stacks.flatMap((stack) => stack.refusals);
-  if (refusals.some(({ id }) => id === "")) return EXIT_CODES.refused;
+  if (stacks.some(isRefused)) return EXIT_CODES.refused;
   if (stacks.some(isTipRefused)) return EXIT_CODES.problem;
-  const isClean = refusals.length === 0 && stacks.every(({ open }) => open === 0);
+  const isClean = stacks.every(({ refusals, open }) => refusals.length === 0 && open === 0);
   return isClean ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
@@ -47,9 +44,8 @@ const PAST_MAX = 10;
 
 /** Each difference in words: what is there now, with how certain the name is and what is done about it, then what was. */
 export function renderDifferences({ stacks }: DifferencesDocument, view: View): string {
-  return stacks
-    .map((stack) => paintLines(listDifferences(stack, view.nowMs), view.palette))
-    .join("\n");
+  const sections = stacks.map((stack) => listDifferences(stack, view.nowMs));
+  return paintSections(sections, view.palette);
 }
 
 function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[] {
@@ -57,21 +53,19 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
   const past = stack.differences.filter(({ state }) => state === "past");
   return [
     [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, present.length)}`],
-    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
-    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
+    ...listErrors(stack),
     ...present.flatMap((each) => listDifference(each, nowMs)),
     ...(past.length === 0 ? [] : [["  previously reverted"] as Line]),
     ...past.slice(0, PAST_MAX).map((each): Line => [`    ${sentenceOf(each, nowMs)}`]),
-    ...(past.length > PAST_MAX
-      ? [[`    and ${past.length - PAST_MAX} more (use --output json to see all)`] as Line]
-      : []),
+    ...moreText(past.length - PAST_MAX).map((text) => [`    ${text}`]),
   ];
 }
 
 function headlineOf(stack: StackDifferences, count: number): string {
-  const { refusals, revision, open, suspended } = stack;
-  const isWhole = refusals.some(({ id }) => id === "");
-  if (isWhole) return "drift is unknown because the cluster or the repository could not be read";
+  const { revision, open, suspended } = stack;
+  if (isRefused(stack)) {
+    return "drift is unknown because the cluster or the repository could not be read";
+  }
   if (revision === "") return "no active revision yet";
   const commit = shortCommit(revision);
   const left = isTipRefused(stack) ? "; the latest commit is not applied" : "";

@@ -4,9 +4,8 @@ import { renderGraph } from "../../core/graph/diagram.ts";
 import { describeGraph } from "../../core/graph/document.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import { modeOf } from "../../core/plan/model/mode.ts";
-import type { Command } from "../arguments/command.ts";
-import { checkOutAll } from "../context/checkouts.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { checkOutAll, modeInStack } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { renderProblems, showProblems } from "../output/errors.ts";
@@ -16,19 +15,18 @@ import { renderJson } from "../output/json.ts";
 /** The modes of the objects that are not enforced. */
 function graphModes(
   manifests: readonly Manifest[],
-  { mode, modes }: Pick<StackConfig, "mode" | "modes">,
+  stack: StackConfig,
 ): ReadonlyMap<ObjectKey, Mode> {
-  const rules = { mode, modes: new Map(modes.map((each) => [each.kind, each.mode])) };
   return new Map(
     manifests.flatMap((manifest): [ObjectKey, Mode][] => {
-      const chosen = modeOf(manifest, rules).mode;
+      const chosen = modeInStack(manifest, stack);
       return chosen === "enforce" ? [] : [[objectKey(manifest.id), chosen]];
     }),
   );
 }
 
 export async function showGraph(
-  command: Extract<Command, { name: "graph" }>,
+  command: CommandOf<"graph">,
   { config, stacks }: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
@@ -42,7 +40,7 @@ export async function showGraph(
     return [{ name: stack.name, desired, modes: graphModes(desired.manifests, stack) }];
   });
   const { format } = command;
-  if (format === "json" || command.output === "json") {
+  if (format === "json") {
     const documents = values.map(({ name, desired, modes }) => ({
       name,
       revision: desired.revision,
@@ -50,9 +48,7 @@ export async function showGraph(
     }));
     outside.stdout(renderJson({ stacks: documents }));
   } else {
-    const text = values.map(({ desired, modes }) =>
-      renderGraph(desired.graph, format === "mermaid" ? "mermaid" : "text", modes),
-    );
+    const text = values.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
     outside.stdout(text.join("\n"));
   }
   const refused = values.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());

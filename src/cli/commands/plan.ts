@@ -2,29 +2,32 @@ import { previewStack } from "../../agent/operations/preview.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/diff/markdown.ts";
 import { reviewPlan } from "../../core/diff/review.ts";
-import { type StatusDocument } from "../../core/documents/status-document.ts";
+import type { StatusDocument } from "../../core/documents/status-document.ts";
 import { markdownCode } from "../../core/messages/markdown.ts";
-import type { Command, PreviewOf } from "../arguments/command.ts";
+import type { CommandOf, PreviewOf } from "../arguments/command.ts";
+import { needsOneStack } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
+import { chooseExitCode } from "../output/exit-code.ts";
 import { renderPlan } from "../status/plan.ts";
 
 export async function showPlan(
-  command: Extract<Command, { name: "plan" }>,
+  command: CommandOf<"plan">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
   const preview = loaded.preview ?? command;
   const problems = await findPlanProblems(preview, loaded, outside);
   if (problems.length > 0) return showProblems(command, problems, outside);
-  const results = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
+  const stacks = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
     previewStack(stack, { isOfRef: command.ref !== undefined, hasDiffs: true }),
   );
   const render = command.isMarkdown === true ? renderMarkdown : renderPlan;
-  return showDocument(command, { stacks: results }, { outside, render });
+  showDocument(command, { stacks }, outside, render);
+  return chooseExitCode({ stacks });
 }
 
 function renderMarkdown({ stacks }: StatusDocument): string {
@@ -44,14 +47,7 @@ async function findPlanProblems(
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
   if (stacks.length > 1) {
-    const expected = "--stack <name> to select the stack that the folder belongs to";
-    return [
-      {
-        where: "--path",
-        what: `applies to one stack, but ${stacks.length} are configured`,
-        expected,
-      },
-    ];
+    return [needsOneStack("--path", stacks.length, "that the folder belongs to")];
   }
   const found = await findFolder(folder);
   if (!found.ok) return found.problems;

@@ -7,6 +7,7 @@ import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
+import { chooseExitCode } from "../output/exit-code.ts";
 import { renderStatus } from "../status/report.ts";
 
 /**
@@ -24,10 +25,11 @@ export async function showStatus(
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
-  const results = await withStacks(
+  const stacks = await withStacks(
     loaded,
     outside,
     async ({ stack }) => (await readWatchedStatus(stack)) ?? describeUnseen(stack),
   );
-  return showDocument(command, { stacks: results }, { outside, render: renderStatus });
+  showDocument(command, { stacks }, outside, renderStatus);
+  return chooseExitCode({ stacks });
 }

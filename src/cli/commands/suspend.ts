@@ -1,17 +1,15 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderJson } from "../output/json.ts";
 
-type Suspending = Extract<Command, { readonly name: "suspend" | "resume" }>;
-
 /** Holds the named stack still, or lets it go on: whichever agent holds it sees that at once. @throws {ClusterError} */
 export async function suspendStacks(
-  command: Suspending,
+  command: CommandOf<"suspend" | "resume">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {

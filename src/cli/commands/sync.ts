@@ -3,28 +3,27 @@ import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { needsOneStack } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
-import { openProgress } from "../progress/display.ts";
+import { chooseExitCode } from "../output/exit-code.ts";
+import { startProgress } from "../progress/display.ts";
 import { renderStatus } from "../status/report.ts";
 
 export async function syncStacks(
-  command: Extract<Command, { name: "sync" }>,
+  command: CommandOf<"sync">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
   const problems = findConfirmProblems(command, loaded);
   if (problems.length > 0) return showProblems(command, problems, outside);
-  const progress = openProgress(outside.stderr, outside.now);
-  const restoreLog = outside.redirectLog((line) => {
-    progress.print(line);
-  });
+  const progress = startProgress(outside);
   const { confirmedPrune, confirmedReset } = command;
-  const results = await withStacks(loaded, outside, async ({ stack, lease }) => {
+  const stacks = await withStacks(loaded, outside, async ({ stack, lease }) => {
     const hasConfirmed = confirmedPrune !== undefined;
     if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
       return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
@@ -46,11 +45,9 @@ export async function syncStacks(
         progress.show(next, undefined, outcome?.steps);
       },
     });
-  }).finally(() => {
-    progress.end();
-    restoreLog();
-  });
-  return showDocument(command, { stacks: results }, { outside, render: renderStatus });
+  }).finally(() => progress.end());
+  showDocument(command, { stacks }, outside, renderStatus);
+  return chooseExitCode({ stacks });
 }
 
 /** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */
@@ -67,19 +64,12 @@ async function isNewAndUnreachable(
 
 /** A commit can be the tip of many stacks; a person has seen what one of them would delete. */
 function findConfirmProblems(
-  { confirmedPrune, stack }: Extract<Command, { name: "sync" }>,
+  { confirmedPrune, stack }: CommandOf<"sync">,
   { config }: LoadedConfig,
 ): readonly Problem[] {
   const count = config.stacks.length;
   if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
-  const expected = "--stack <name> to select the stack whose deletions to confirm";
-  return [
-    {
-      where: "--confirm-prune",
-      what: `applies to one stack, but ${count} are configured`,
-      expected,
-    },
-  ];
+  return [needsOneStack("--confirm-prune", count, "whose deletions to confirm")];
 }
 
 /** A confirmation is for what a person has seen: the branch may have moved since. */

@@ -5,7 +5,7 @@ import type { LeftOutStatus } from "../../core/documents/status-document.ts";
 import { explainLeftOut } from "../../core/messages/errors.ts";
 import { findScaledInGit } from "../../core/released/lints.ts";
 import { describeLeftOut } from "../../core/report/entries/left-out.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
@@ -14,8 +14,6 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderJson } from "../output/json.ts";
 import { paintLines } from "../terminal/paint.ts";
 
-type Validate = Extract<Command, { name: "validate" }>;
-
 /**
  * Checks the manifests of the stacks, or of a folder in place of their repositories. Needs no cluster: what only the
  * server knows is left to `plan`.
@@ -23,7 +21,7 @@ type Validate = Extract<Command, { name: "validate" }>;
  * @returns the exit code.
  */
 export async function validateManifests(
-  command: Validate,
+  command: CommandOf<"validate">,
   { config, stacks, isDefault }: LoadedConfig,
   outside: Outside,
 ): Promise<number> {

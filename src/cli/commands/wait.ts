@@ -4,7 +4,7 @@ import { countText, shortCommit } from "../../core/base/text.ts";
 import { isOff } from "../../core/documents/status-predicates.ts";
 import { haveSameCommits } from "../../core/stacks/related.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -14,7 +14,7 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderStatus } from "../status/report.ts";
 
 export async function waitForStacks(
-  command: Extract<Command, { name: "wait" }>,
+  command: CommandOf<"wait">,
   loaded: LoadedConfig,
   outside: Outside,
 ): Promise<number> {
@@ -50,18 +50,14 @@ export async function waitForStacks(
     ended.abort();
   });
   const open = results.filter(({ isRolledOut }) => !isRolledOut).map(({ status }) => status);
-  showDocument(
-    command,
-    { stacks: results.map(({ status }) => status) },
-    {
-      outside,
-      render: (_, view) =>
-        renderStatus({ stacks: open.filter(({ watch }) => watch !== undefined) }, view) +
-        results
-          .map((each) => `${each.status.name}: ${shortCommit(commit)} ${describeResult(each)}\n`)
-          .join(""),
-    },
-  );
+  const document = { stacks: results.map(({ status }) => status) };
+  showDocument(command, document, outside, (_, view) => {
+    const known = open.filter(({ watch }) => watch !== undefined);
+    const lines = results.map(
+      (each) => `${each.status.name}: ${shortCommit(commit)} ${describeResult(each)}\n`,
+    );
+    return renderStatus({ stacks: known }, view) + lines.join("");
+  });
   return open.length === 0 ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 

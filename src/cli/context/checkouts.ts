@@ -1,10 +1,12 @@
 import { openSourceCache } from "../../agent/render/source-cache.ts";
-import type { CheckOutOptions } from "../../agent/source/checkout.ts";
-import { type CheckOut, checkOut } from "../../agent/source/checkout.ts";
+import { type CheckOut, type CheckOutOptions, checkOut } from "../../agent/source/checkout.ts";
 import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
 import { AccessPolicy } from "../../core/access/policy.ts";
+import type { Mode } from "../../core/base/mode.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
 import { kindKey } from "../../core/object/object-id.ts";
+import { modeOf } from "../../core/plan/model/mode.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -80,4 +82,10 @@ async function checkOutTip(
   } finally {
     await inputs.source.close();
   }
+}
+
+/** The mode that the annotation, the kind or the stack gives to a manifest. */
+export function modeInStack(manifest: Manifest, { mode, modes }: StackConfig): Mode {
+  const rules = { mode, modes: new Map(modes.map((each) => [each.kind, each.mode])) };
+  return modeOf(manifest, rules).mode;
 }

@@ -4,6 +4,7 @@ import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts
 import { parseConfig, refuseConfigFile } from "../../core/config/parsing/parser.ts";
 import { explainMissing } from "../../core/messages/errors.ts";
 import type { CommandOptions, PreviewOf } from "../arguments/command.ts";
+import { invalid } from "../arguments/problems.ts";
 import type { Outside } from "./outside.ts";
 
 export interface LoadedConfig {
@@ -39,10 +40,7 @@ export async function loadConfig(
     (options.context ?? options.kubeconfig) !== undefined
   ) {
     const what = "uses the embedded cluster, so --context and --kubeconfig do not apply";
-    return {
-      ok: false,
-      problems: [{ where: options.config, what, expected: "connect: kubeconfig" }],
-    };
+    return invalid(options.config, what, "connect: kubeconfig");
   }
   const config = withConnection(parsed.value.config, options);
   for (const lint of lints) outside.log.warn(`${lint.where}: ${lint.what}`);
@@ -78,24 +76,12 @@ function selectStacks(
   const named = all.filter(({ name }) => name === (options.stack ?? name));
   if (named.length === 0) {
     const expected = `one of: ${all.map(({ name }) => name).join(", ")}`;
-    return {
-      ok: false,
-      problems: [{ where: "--stack", what: `unknown stack ${options.stack ?? ""}`, expected }],
-    };
+    return invalid("--stack", `unknown stack ${options.stack ?? ""}`, expected);
   }
   const stacks = named.filter(({ namespace }) => namespace === (options.namespace ?? namespace));
   if (stacks.length > 0) return { ok: true, value: stacks };
   const expected = `one of: ${[...new Set(named.map(({ namespace }) => namespace))].join(", ")}`;
-  return {
-    ok: false,
-    problems: [
-      {
-        where: "--namespace",
-        what: `no stack has the namespace ${options.namespace ?? ""}`,
-        expected,
-      },
-    ],
-  };
+  return invalid("--namespace", `no stack has the namespace ${options.namespace ?? ""}`, expected);
 }
 
 function tellDefaults(file: string, { stacks }: AgentConfig, { log }: Pick<Outside, "log">): void {

@@ -2,13 +2,11 @@ import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
 import { findResource, parseTypedId } from "../../core/object/resource-names.ts";
-import type { Command } from "../arguments/command.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { invalid } from "../arguments/problems.ts";
 import type { Outside } from "./outside.ts";
 
-export type ObjectCommand = Extract<
-  Command,
-  { name: "blame" | "consumers" | "disown" | "release" | "adopt" }
->;
+export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "release" | "adopt">;
 
 /** The command with full ids in place of the typed ones. @throws {ClusterError} */
 export async function withFullIds(
@@ -44,21 +42,13 @@ async function resolveId(
   if (typed === undefined) return { ok: true, value: text };
   if (namespace !== undefined && ![namespace, ""].includes(typed.namespace)) {
     const what = `is not in the namespace ${namespace}`;
-    return {
-      ok: false,
-      problems: [
-        { where: text, what, expected: "the namespace in the ID or in --namespace, not both" },
-      ],
-    };
+    return invalid(text, what, "the namespace in the ID or in --namespace, not both");
   }
   const found = findResource(typed, await (await outside.inspect(config)).listResources());
   if (!found.ok) return found;
   if (found.value === undefined && parseObjectId(text) === undefined) {
     const what = "the cluster has no such resource type";
-    return {
-      ok: false,
-      problems: [{ where: text, what, expected: "a name listed by kubectl api-resources" }],
-    };
+    return invalid(text, what, "a name listed by kubectl api-resources");
   }
   const { group, kind } = found.value ?? typed;
   const fallback = found.value?.isNamespaced === false ? "" : (namespace ?? "");

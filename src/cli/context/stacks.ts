@@ -1,10 +1,9 @@
-import type { PreviewOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "./config.ts";
 import type { OpenedStack, Outside } from "./outside.ts";
 
 /** Opens the stacks of a command side by side, uses them, and closes them whatever happened. */
 export async function withStacks<Result>(
-  loaded: LoadedConfig & { readonly preview?: PreviewOf },
+  loaded: LoadedConfig,
   outside: Outside,
   use: (opened: OpenedStack) => Promise<Result>,
 ): Promise<readonly Result[]> {
@@ -12,7 +11,7 @@ export async function withStacks<Result>(
 }
 
 export async function withAllStacks<Result>(
-  { config, stacks, preview = {} }: LoadedConfig & { readonly preview?: PreviewOf },
+  { config, stacks, preview = {} }: LoadedConfig,
   outside: Outside,
   use: (opened: readonly OpenedStack[]) => Promise<Result>,
 ): Promise<Result> {

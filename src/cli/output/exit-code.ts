@@ -24,6 +24,7 @@ export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
   return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
-function isRefused({ refusals }: StackStatus): boolean {
+/** Whether the cluster or the repository refused the whole stack. */
+export function isRefused({ refusals }: Pick<StackStatus, "refusals">): boolean {
   return refusals.some(({ id }) => id === "");
 }

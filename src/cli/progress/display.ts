@@ -2,7 +2,7 @@ import type { PassStep } from "../../agent/apply/executor.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { explainWatching } from "../../core/messages/stack-state.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import type { Screen } from "../context/outside.ts";
+import type { Outside, Screen } from "../context/outside.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
 import type { Line } from "../terminal/line.ts";
@@ -19,6 +19,19 @@ export interface Progress {
   /** A line of the log, above the frame. */
   print(text: string): void;
   end(): void;
+}
+
+/** Progress on stderr. Log lines pass through it until it ends. */
+export function startProgress(outside: Outside): Progress {
+  const progress = openProgress(outside.stderr, outside.now);
+  const restoreLog = outside.redirectLog((line) => progress.print(line));
+  return {
+    ...progress,
+    end() {
+      progress.end();
+      restoreLog();
+    },
+  };
 }
 
 export function openProgress(screen: Screen, now: () => number): Progress {
@@ -104,12 +117,7 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
   const known = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
   const own = openOwnTurns(now);
-  const frame = openTerminalFrame({
-    write: (text) => {
-      screen.write(text);
-    },
-    columns: () => screen.columns(),
-  });
+  const frame = openTerminalFrame(screen);
 
   /** The frame shows what is; what came and went stays above it, told by the agent that did it. */
   function tellNews(status: StackStatus): void {
@@ -133,12 +141,8 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
       const room = { columns: screen.columns(), rows: screen.rows() };
       frame.draw(progressFrame([...known.values()], { nowMs: now(), palette, holders, ...room }));
     },
-    print(text) {
-      frame.print(text);
-    },
-    end() {
-      frame.end();
-    },
+    print: frame.print,
+    end: frame.end,
   };
 }
 

@@ -12,18 +12,15 @@ import {
   isSettled,
   withoutReady,
 } from "../../core/documents/status-predicates.ts";
-import {
-  describeVersion,
-  groupByTier,
-  type Naming,
-  nameObjects,
-} from "../../core/messages/objects.ts";
+import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import { explainSkip } from "../../core/messages/outcomes.ts";
 import {
   describeBlocker,
   describeChange,
   describeNotes,
   driftState,
+  findNew,
+  type Wording,
 } from "../status/descriptions.ts";
 import { listFaults } from "../status/faults.ts";
 import { groupOrphans } from "../status/orphans.ts";
@@ -81,10 +78,9 @@ export function findNewDrift(
   next: StackStatus,
   { startedAtMs }: ProgressTimes,
 ): readonly DriftStatus[] {
-  const known = new Set(previous?.drift.map(driftState));
-  return next.drift
-    .filter((each) => !known.has(driftState(each)))
-    .filter((each) => previous !== undefined || !isOfEarlierRun(each, startedAtMs));
+  return findNew(next.drift, previous?.drift, driftState).filter(
+    (each) => previous !== undefined || !isOfEarlierRun(each, startedAtMs),
+  );
 }
 
 /** It was over before this progress began. */
@@ -93,11 +89,9 @@ function isOfEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: numbe
   return isOver && !(Date.parse(seenAt) >= startedAtMs);
 }
 
-interface ProgressStep {
+interface ProgressStep extends Wording {
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
-  readonly nowMs: number;
-  readonly name: Naming;
 }
 
 function tellCommit({ previous, next }: ProgressStep): readonly string[] {
@@ -108,10 +102,7 @@ function tellCommit({ previous, next }: ProgressStep): readonly string[] {
 }
 
 function tellFaults({ previous, next }: ProgressStep): readonly string[] {
-  const known = new Set(previous === undefined ? [] : listFaults(previous).map(plainText));
-  return listFaults(next)
-    .map(plainText)
-    .filter((text) => !known.has(text));
+  return findNew(listFaults(next), previous && listFaults(previous), plainText).map(plainText);
 }
 
 function plainText(line: Parameters<typeof paintLine>[0]): string {
@@ -150,14 +141,12 @@ function tellObject(
   step: ProgressStep,
 ): readonly string[] {
   const name = step.name(object.id);
-  const known = new Set(before?.blockers.map(blockerIdentity));
+  const blockers = findNew(object.blockers, before?.blockers, blockerIdentity);
   const isApplied = wasApplied(object, before, step);
   const hasMoved = object.phase !== before?.phase && !isNoMove(object, step);
   return [
     ...(isApplied ? [`${name} is applied${takeOverText(object)}`] : []),
-    ...object.blockers
-      .filter((each) => !known.has(blockerIdentity(each)))
-      .map((each) => `${name} ${describeBlocker(each, step)}`),
+    ...blockers.map((each) => `${name} ${describeBlocker(each, step)}`),
     ...(hasMoved ? tellPhase(object, { name, isApplied, nowMs: step.nowMs }) : []),
   ];
 }
@@ -226,8 +215,7 @@ function whyOf(object: ObjectStatus, nowMs: number): string | undefined {
 }
 
 function tellOrphans({ previous, next, name }: ProgressStep): readonly string[] {
-  const known = new Set(previous?.orphans.map(orphanState));
-  const news = next.orphans.filter((each) => !known.has(orphanState(each)));
+  const news = findNew(next.orphans, previous?.orphans, orphanState);
   return groupOrphans(news).map(([text, [first, ...more]]) => {
     const others = more.length === 0 ? "" : ` and ${more.length} more`;
     return `orphan: ${name(first)}${others}: ${text}`;

@@ -5,6 +5,7 @@ import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainEdit } from "../../core/messages/drift.ts";
 import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import { findNew } from "../status/descriptions.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";
 
 interface StatusChange {
@@ -106,13 +107,4 @@ function logObjects(log: LogPort, { previous, next }: StatusChange): void {
 
 function stateOf({ id, phase, blockers }: ObjectStatus): string {
   return [id, phase, ...blockers.flatMap(({ to, reason }) => [to, reason])].join(" ");
-}
-
-function findNew<Item>(
-  items: readonly Item[],
-  before: readonly Item[] | undefined,
-  keyOf: (item: Item) => string,
-): readonly Item[] {
-  const known = new Set(before?.map(keyOf));
-  return items.filter((item) => !known.has(keyOf(item)));
 }

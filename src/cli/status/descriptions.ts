@@ -8,16 +8,20 @@ import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainAction, explainChange, explainReleases } from "../../core/messages/drift.ts";
 import type { Naming } from "../../core/messages/objects.ts";
 import { explainMode } from "../../core/messages/stack-state.ts";
+import type { Line } from "../terminal/line.ts";
 import { ageText } from "./age.ts";
+
+/** How objects are named, and the time that ages are relative to. */
+export interface Wording {
+  readonly name: Naming;
+  readonly nowMs: number;
+}
 
 /**
  * A blocker in words, with its reason code and age:
  * `waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 3m)`.
  */
-export function describeBlocker(
-  blocker: BlockerStatus,
-  { name, nowMs }: { readonly name: Naming; readonly nowMs: number },
-): string {
+export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: Wording): string {
   const { reason, since } = blocker;
   const age = ageText(since, nowMs);
   const note = age === "" || age === "0s" ? reason : `${reason}, for ${age}`;
@@ -30,9 +34,7 @@ const PLANNED: ReadonlyMap<string, string> = new Map([
   ["contested", "would be reverted after a backoff; the field is contested"],
 ]);
 
-interface ChangeView {
-  readonly name: Naming;
-  readonly nowMs: number;
+interface ChangeView extends Wording {
   readonly tense: "done" | "planned";
 }
 
@@ -69,8 +71,24 @@ export function describeNotes(object: ObjectStatus, nowMs: number): readonly str
   ];
 }
 
+/** The blockers and notes of an object, to stand below its row. */
+export function listDetails(object: ObjectStatus, view: Wording): readonly Line[] {
+  const blockers = object.blockers.map((each) => describeBlocker(each, view));
+  return [...blockers, ...describeNotes(object, view.nowMs)].map((text) => [`      ${text}`]);
+}
+
 /** Equal for a drift that is still the same one, in the same state: what was told of it needs not be told again. */
 export function driftState(drift: DriftStatus): string {
   const { id, path, manager, live, at, seenAt, action } = drift;
   return JSON.stringify([id, path, manager, live, at, seenAt, action]);
+}
+
+/** The items whose key none of the earlier ones had. */
+export function findNew<Item>(
+  items: readonly Item[],
+  before: readonly Item[] | undefined,
+  keyOf: (item: Item) => string,
+): readonly Item[] {
+  const known = new Set(before?.map(keyOf));
+  return items.filter((item) => !known.has(keyOf(item)));
 }

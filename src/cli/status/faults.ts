@@ -7,9 +7,15 @@ import type { Line, Tone } from "../terminal/line.ts";
 export function listFaults(stack: StackStatus): readonly Line[] {
   const name = nameObjects(stack);
   return [
+    ...listErrors(stack),
+    ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),
+  ];
+}
+
+export function listErrors(stack: Pick<StackStatus, "refusals" | "problems">): readonly Line[] {
+  return [
     ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
     ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
-    ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),
   ];
 }
 

@@ -9,29 +9,15 @@ import { isOff, isTipRefused } from "../../core/documents/status-predicates.ts";
 import { explainLeftOut } from "../../core/messages/errors.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import type { Line, Tone } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintSections } from "../terminal/paint.ts";
 import type { View } from "../terminal/view.ts";
-import { describeBlocker, describeNotes } from "./descriptions.ts";
+import { listDetails, type Wording } from "./descriptions.ts";
 import { listFaults } from "./faults.ts";
 import { listRemarks } from "./remarks.ts";
 import { tellOnce } from "./summary.ts";
 
 /** What a sync would do with an object, as a verb; what is not in it would stay as it is. */
-type Verb =
-  | "take over"
-  | "create"
-  | "change"
-  | "recreate"
-  | "revert"
-  | "restart"
-  | "release"
-  | "delete"
-  | "hold"
-  | "acknowledge"
-  | "leave"
-  | "skip";
-
-const VERBS: readonly Verb[] = [
+const VERBS = [
   "take over",
   "create",
   "change",
@@ -44,16 +30,17 @@ const VERBS: readonly Verb[] = [
   "acknowledge",
   "leave",
   "skip",
-];
+] as const;
+
+type Verb = (typeof VERBS)[number];
 
 /**
  * What a sync would do, for people: first what would be taken over from other managers, then by tier, then the counts.
  * Objects that would stay as they are, are only counted.
  */
 export function renderPlan({ stacks }: StatusDocument, view: View): string {
-  return stacks
-    .map((stack) => paintLines(listPlan(withoutGone(tellOnce(stack)), view.nowMs), view.palette))
-    .join("\n");
+  const sections = stacks.map((stack) => listPlan(withoutGone(tellOnce(stack)), view.nowMs));
+  return paintSections(sections, view.palette);
 }
 
 /** What is gone carries nothing that was applied; where nothing is written, no request tells that it would be made. */
@@ -165,12 +152,7 @@ function writeVerbOf({ action, appliedRevision, writes = [] }: ObjectStatus): Ve
   return appliedRevision === "" ? "create" : "change";
 }
 
-interface ObjectView {
-  readonly name: (id: string) => string;
-  readonly nowMs: number;
-}
-
-function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
+function listObject(object: ObjectStatus, view: Wording): readonly Line[] {
   const { takesOver = [] } = object;
   const verb = verbOf(object) ?? "skip";
   const from = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
@@ -184,8 +166,7 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
       version === "" ? "" : ` (${version})`,
       isUnwritten(object) ? ": observed, not written" : "",
     ],
-    ...object.blockers.map((each): Line => [`      ${describeBlocker(each, view)}`]),
-    ...describeNotes(object, view.nowMs).map((text): Line => [`      ${text}`]),
+    ...listDetails(object, view),
     ...listDiff(object),
   ];
 }

@@ -12,7 +12,7 @@ import { explainRestart } from "../../core/messages/outcomes.ts";
 import { explainPromotion } from "../../core/messages/promotion.ts";
 import type { Line, Tone } from "../terminal/line.ts";
 import { ageText } from "./age.ts";
-import { describeChange } from "./descriptions.ts";
+import { describeChange, type Wording } from "./descriptions.ts";
 import { findingLine } from "./faults.ts";
 import { groupOrphans, type OrphanGroup } from "./orphans.ts";
 
@@ -53,19 +53,17 @@ export function listRemarks(
     ...(stack.pullRequest === undefined
       ? []
       : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
-    ...(stack.promotion === undefined
-      ? []
-      : [
-          findingLine(
-            "promotion",
-            explainPromotion(stack.promotion),
-            stack.promotion.state === "failed" ? "bad" : "faint",
-          ),
-        ]),
+    ...listPromotion(stack),
     ...listDeclined(stack.declined ?? [], name),
     ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
     ...stack.lints.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "faint")),
   ];
+}
+
+function listPromotion({ promotion }: StackStatus): readonly Line[] {
+  if (promotion === undefined) return [];
+  const tone = promotion.state === "failed" ? "bad" : "faint";
+  return [findingLine("promotion", explainPromotion(promotion), tone)];
 }
 
 function listDeclined(declined: readonly DeclinedStatus[], name: Naming): readonly Line[] {
@@ -83,10 +81,7 @@ function listGroup([text, ids]: OrphanGroup, name: Naming): readonly Line[] {
   return [findingLine("orphan", head, "wait"), ...ids.map((id) => [`    ${name(id)}`])];
 }
 
-function describeFight(
-  fight: FightStatus,
-  { name, nowMs }: { readonly name: Naming; readonly nowMs: number },
-): string {
+function describeFight(fight: FightStatus, { name, nowMs }: Wording): string {
   const last = `last ${ageText(fight.last, nowMs)} ago`;
   return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextText(fight, nowMs)}`;
 }
@@ -98,10 +93,7 @@ function nextText({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
   return nextMs > nowMs ? `, next revert in ${durationText(nextMs - nowMs)}` : ", next revert now";
 }
 
-function describeRestart(
-  restart: RestartStatus,
-  { name, nowMs }: { readonly name: Naming; readonly nowMs: number },
-): string {
+function describeRestart(restart: RestartStatus, { name, nowMs }: Wording): string {
   const consumers = restart.consumers.map((id) => name(id)).join(", ");
   return `${explainRestart(restart)} ${ageText(restart.at, nowMs)} ago: ${consumers}`;
 }
@@ -110,6 +102,6 @@ function fightTone({ contested }: FightStatus): Tone {
   return contested ? "bad" : "faint";
 }
 
-function moreText(count: number): readonly string[] {
+export function moreText(count: number): readonly string[] {
   return count <= 0 ? [] : [`and ${count} more (use --output json to see all)`];
 }

@@ -1,6 +1,6 @@
 import type { StackStatus, StatusDocument } from "../../core/documents/status-document.ts";
 import type { Line } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintSections } from "../terminal/paint.ts";
 import type { View } from "../terminal/view.ts";
 import { ageText } from "./age.ts";
 import { findingLine, listFaults } from "./faults.ts";
@@ -10,21 +10,16 @@ import { listTiers } from "./tiers.ts";
 
 /** The state of each stack for people: a sentence, what is wrong, the objects by tier, drift, orphans and lints. */
 export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: View): string {
-  return stacks
+  const sections = stacks
     .map(tellOnce)
-    .map((stack) =>
-      paintLines(
-        [
-          [...summarizeStack(stack), watchAge(stack, nowMs)],
-          ...listWatch(stack),
-          ...listFaults(stack),
-          ...listTiers(stack, nowMs),
-          ...listRemarks(stack, { nowMs, tense: "done" }),
-        ],
-        palette,
-      ),
-    )
-    .join("\n");
+    .map((stack) => [
+      [...summarizeStack(stack), watchAge(stack, nowMs)],
+      ...listWatch(stack),
+      ...listFaults(stack),
+      ...listTiers(stack, nowMs),
+      ...listRemarks(stack, { nowMs, tense: "done" }),
+    ]);
+  return paintSections(sections, palette);
 }
 
 /** What ends the sentence of a status that nobody keeps up to date: `, as of 3h ago`. */

@@ -1,4 +1,3 @@
-import stringWidth from "string-width";
 import type { ObjectStatus, Phase, StackStatus } from "../../core/documents/status-document.ts";
 import { isSettled } from "../../core/documents/status-predicates.ts";
 import {
@@ -7,14 +6,13 @@ import {
   nameObjects,
   PHASE_NAMES,
 } from "../../core/messages/objects.ts";
-import { padText } from "../terminal/fit.ts";
+import { padText, widest } from "../terminal/fit.ts";
 import type { Line, Tone } from "../terminal/line.ts";
-import { printable } from "../terminal/printable.ts";
-import { describeBlocker, describeNotes } from "./descriptions.ts";
+import { listDetails, type Wording } from "./descriptions.ts";
 
 /** Objects at rest that are listed one by one; with more of them in the stack, each tier only counts them. */
 const SETTLED_MAX = 20;
-/** Columns up to which names are padText. */
+/** Columns up to which names are padded. */
 const NAME_COLUMNS_MAX = 60;
 const PHASE_COLUMNS = Math.max(...Object.values(PHASE_NAMES).map((name) => name.length));
 
@@ -36,9 +34,7 @@ export function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   function isListed(object: ObjectStatus): boolean {
     return !isCounted || !isQuiet(object);
   }
-  const columns = stack.objects
-    .filter(isListed)
-    .reduce((most, { id }) => Math.max(most, stringWidth(printable(name(id)))), 0);
+  const columns = widest(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
     const listed = members.filter(isListed);
@@ -53,9 +49,7 @@ function isQuiet(object: ObjectStatus): boolean {
   return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
 }
 
-interface ObjectView {
-  readonly name: (id: string) => string;
-  readonly nowMs: number;
+interface ObjectView extends Wording {
   readonly columns: number;
 }
 
@@ -68,7 +62,6 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
       `${" ".repeat(PHASE_COLUMNS - PHASE_NAMES[phase].length)}  `,
       describeVersion(version),
     ],
-    ...object.blockers.map((each): Line => [`      ${describeBlocker(each, view)}`]),
-    ...describeNotes(object, view.nowMs).map((text): Line => [`      ${text}`]),
+    ...listDetails(object, view),
   ];
 }

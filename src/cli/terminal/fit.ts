@@ -46,3 +46,8 @@ export function padText(text: string, columns: number): string {
   const shown = printable(text);
   return shown + " ".repeat(Math.max(0, columns - stringWidth(shown)));
 }
+
+/** The columns that `padText` needs to align these texts. */
+export function widest(texts: readonly string[]): number {
+  return texts.reduce((most, text) => Math.max(most, stringWidth(printable(text))), 0);
+}

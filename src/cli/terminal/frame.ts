@@ -1,4 +1,5 @@
 import stringWidth from "string-width";
+import { haveSameItems } from "../../core/base/memoize.ts";
 
 /** A terminal as the frame needs it. */
 interface Terminal {
@@ -10,11 +11,11 @@ interface Terminal {
 /** Lines at the end of a terminal's output that are redrawn in place. */
 interface TerminalFrame {
   /** Shows these lines instead of the former ones. Writes nothing when they are the same. */
-  draw(lines: readonly string[]): void;
+  readonly draw: (lines: readonly string[]) => void;
   /** Writes whole lines (such as those of a log) above the frame. */
-  print(text: string): void;
+  readonly print: (text: string) => void;
   /** Leaves the last lines standing; what is drawn afterwards is a new frame below. */
-  end(): void;
+  readonly end: () => void;
 }
 
 const CLEAR_REST_OF_LINE = "\u001B[K";
@@ -36,7 +37,7 @@ export function openTerminalFrame(terminal: Terminal): TerminalFrame {
 
   return {
     draw(lines) {
-      if (isSame(lines, drawn)) return;
+      if (haveSameItems(lines, drawn)) return;
       terminal.write(`${toStart()}${linesText(lines)}${CLEAR_BELOW}`);
       drawn = lines;
     },
@@ -60,8 +61,4 @@ function rowsOf(lines: readonly string[], columns: number): number {
     const width = stringWidth(line);
     return sum + Math.max(1, Math.ceil(width / Math.max(1, columns)));
   }, 0);
-}
-
-function isSame(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((line, index) => line === b[index]);
 }

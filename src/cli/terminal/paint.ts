@@ -20,3 +20,8 @@ export function paintLine(line: Line, palette: Palette): string {
 export function paintLines(lines: readonly Line[], palette: Palette): string {
   return lines.map((line) => `${paintLine(line, palette)}\n`).join("");
 }
+
+/** The lines of each stack, with an empty line between two stacks. */
+export function paintSections(sections: readonly (readonly Line[])[], palette: Palette): string {
+  return sections.map((lines) => paintLines(lines, palette)).join("\n");
+}

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { describeState } from "../../../core/messages/stack-state.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { Outside } from "../../context/outside.ts";
@@ -127,10 +128,8 @@ async function whenLate({ feed, stack }: Playing): Promise<string> {
 }
 
 async function whenAborted(signal: AbortSignal): Promise<string> {
-  if (signal.aborted) return STOPPED;
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(STOPPED), { once: true });
-  });
+  if (!signal.aborted) await once(signal, "abort");
+  return STOPPED;
 }
 
 /** Waits; for ever once the signal came. */

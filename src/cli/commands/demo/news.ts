@@ -4,7 +4,7 @@ import { isSettled } from "../../../core/documents/status-predicates.ts";
 import { explainBlocker } from "../../../core/messages/blockers.ts";
 import { explainAction, explainChange } from "../../../core/messages/drift.ts";
 import { groupByTier, type Naming, nameObjects } from "../../../core/messages/objects.ts";
-import { driftState } from "../../status/descriptions.ts";
+import { driftState, findNew } from "../../status/descriptions.ts";
 import type { Tone } from "../../terminal/line.ts";
 
 /** One thing that happened: a word for it, and what. */
@@ -104,14 +104,11 @@ function tellTrouble({ before, next, name }: NewsStep): readonly News[] {
 }
 
 function tellDrift({ previous, next, name }: NewsStep): readonly News[] {
-  const known = new Set(previous?.drift.map(driftState));
-  return next.drift
-    .filter((each) => !known.has(driftState(each)))
-    .map((each) => ({
-      label: "drift",
-      tone: "bad",
-      text: `${name(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
-    }));
+  return findNew(next.drift, previous?.drift, driftState).map((each) => ({
+    label: "drift",
+    tone: "bad",
+    text: `${name(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
+  }));
 }
 
 function tellEnd({ previous, next }: NewsStep): readonly News[] {

@@ -1,23 +1,22 @@
 import { letGo } from "../../../agent/operations/release/object.ts";
 import { type LeftStack, letGoOfStack, ownersOf } from "../../../agent/operations/release/stack.ts";
-import type { LeavingStack } from "../../../agent/operations/release/state.ts";
 import { withTurn } from "../../../agent/operations/release/turn.ts";
 import { countText } from "../../../core/base/text.ts";
 import type { ReleaseDocument, ReleasedObject } from "../../../core/documents/release-document.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
-import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
-import type { Command } from "../../arguments/command.ts";
+import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
+import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
+import { showDocument } from "../../output/document.ts";
 import { showProblems } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import { renderJson } from "../../output/json.ts";
-import type { Line, Tone } from "../../terminal/line.ts";
+import type { Line } from "../../terminal/line.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import type { Palette } from "../../terminal/palette.ts";
 import { findReleased, type Released } from "./targets.ts";
 
-type Releasing = Extract<Command, { readonly name: "release" }>;
+type Releasing = CommandOf<"release">;
 
 /**
  * Lets an object or a whole stack go. What the agent would take again at its next look is not let go: Git, or the configuration,
@@ -37,9 +36,8 @@ export async function releaseObjects(
     const found = await findReleased(command.target, { loaded, opened, outside });
     if (!found.ok) return showProblems(command, found.problems, outside);
     const left = await release(found.value, command, outside);
-    const { document } = left;
-    outside.stdout(
-      command.output === "json" ? renderJson(document) : renderRelease(document, outside.palette),
+    showDocument(command, left.document, outside, (each, { palette }) =>
+      renderRelease(each, palette),
     );
     return exitCodeOf(left);
   } finally {
@@ -91,20 +89,12 @@ async function releaseOf(
   options: { readonly isDryRun: boolean; readonly keep?: () => void },
 ): Promise<LeftStack> {
   const { isDryRun, keep } = options;
-  return released.kind === "object"
-    ? { objects: [await releaseOne(released.stack, released.ref, isDryRun)], isUnknown: false }
-    : letGoOfStack(released.stack, {
-        isDryRun,
-        beforeEach: async () => keep?.(),
-      });
-}
-
-async function releaseOne(
-  stack: LeavingStack,
-  ref: ObjectRef,
-  isDryRun: boolean,
-): Promise<ReleaseDocument["objects"][number]> {
-  return letGo(ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
+  const { stack } = released;
+  if (released.kind === "stack") {
+    return letGoOfStack(stack, { isDryRun, beforeEach: async () => keep?.() });
+  }
+  const object = await letGo(released.ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
+  return { objects: [object], isUnknown: false };
 }
 
 /** Whether the agent leaves the object alone, or all of the stack, at that revision or, where Git was not asked, at any. */
@@ -139,11 +129,6 @@ export function renderRelease(document: ReleaseDocument, palette: Palette): stri
 
 function describe({ id, outcome, message }: ReleasedObject, verb: string): Line {
   if (outcome === "released") return [{ text: verb, tone: "good" }, ` ${id}`];
-  return [{ text: WORDS[outcome], tone: TONES[outcome] }, ` ${id}: ${message}`];
+  if (outcome === "refused") return [{ text: "failed", tone: "bad" }, ` ${id}: ${message}`];
+  return [{ text: "nothing to do", tone: "faint" }, ` ${id}: ${message}`];
 }
-
-const WORDS = { gone: "nothing to do", "not-ours": "nothing to do", refused: "failed" } as const;
-const TONES = { gone: "faint", "not-ours": "faint", refused: "bad" } as const satisfies Record<
-  string,
-  Tone
->;

@@ -4,7 +4,7 @@ import {
   readParentStatus,
 } from "../../../agent/operations/release/state.ts";
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import type { Parsed, Problem } from "../../../core/base/problem.ts";
+import type { Parsed } from "../../../core/base/problem.ts";
 import { suggestionText, suggestKey } from "../../../core/base/spelling.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
@@ -23,8 +23,8 @@ import {
 } from "../../../core/object/object-id.ts";
 import type { Sighting } from "../../../core/object/sighting.ts";
 import { isOwnEntry, readManagerEntries } from "../../../core/ownership/fields/manager-entry.ts";
-import { modeOf } from "../../../core/plan/model/mode.ts";
-import { checkOutAll } from "../../context/checkouts.ts";
+import { invalid } from "../../arguments/problems.ts";
+import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { OpenedStack, Outside } from "../../context/outside.ts";
 
@@ -52,7 +52,7 @@ export async function findReleased(target: string, scene: Scene): Promise<Parsed
   const id = parseObjectId(target);
   if (id === undefined) {
     const expected = "an object ID such as Deployment.apps/shop/web, or the name of a stack";
-    return refuse({ where: "arguments", what: `invalid object ID "${target}"`, expected });
+    return invalid("arguments", `invalid object ID "${target}"`, expected);
   }
   return findObject(id, scene);
 }
@@ -60,23 +60,18 @@ export async function findReleased(target: string, scene: Scene): Promise<Parsed
 /** A name as the configuration takes it; an id holds a slash. */
 const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
-function refuse(problem: Problem): Parsed<Released> {
-  return { ok: false, problems: [problem] };
-}
-
 async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> {
   const config = scene.loaded.config.stacks.find((each) => each.name === name);
   if (config !== undefined && config.mode !== "off") {
     const what = `the stack ${name} is still configured with mode ${config.mode}, so the agent would manage it again`;
     const expected =
       "the stack to have mode: off, or to be removed from the configuration; neither deletes anything";
-    return refuse({ where: `stacks: ${name}`, what, expected });
+    return invalid(`stacks: ${name}`, what, expected);
   }
   const stack = leavingStack(name, scene);
   const names = scene.loaded.config.stacks.map((each) => each.name);
   const unknown = config === undefined ? await findUnknownStack(stack, names) : undefined;
-  if (unknown !== undefined) return refuse(unknown);
-  return { ok: true, value: { kind: "stack", stack, revision: undefined } };
+  return unknown ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
 
 /** A stack that left the configuration has the agent's identity. `allow` does not apply, since members may predate it. */
@@ -130,21 +125,13 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
   const served = await cluster.findKind(id);
   if (served === undefined) {
     const what = `the cluster does not serve the kind ${kindKey(id)}`;
-    return refuse({
-      where: "arguments",
-      what,
-      expected: "a kind with its API group, such as Deployment.apps",
-    });
+    return invalid("arguments", what, "a kind with its API group, such as Deployment.apps");
   }
   if (served.isNamespaced !== (id.namespace !== "")) {
     const expected = served.isNamespaced
       ? `${kindKey(id)}/<namespace>/${id.name}`
       : `${kindKey(id)}/${id.name}`;
-    return refuse({
-      where: "arguments",
-      what: `${objectKey(id)} does not match the scope of its kind`,
-      expected,
-    });
+    return invalid("arguments", `${objectKey(id)} does not match the scope of its kind`, expected);
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
   const seen = await readAsAnyStack(ref, scene);
@@ -174,7 +161,9 @@ async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
     const { manifests } = each.value.desired;
     const manifest = manifests.find((one) => isSameObject(one.id, id));
     if (manifest !== undefined) {
-      return isOff(manifest, stack) ? { ok: true, value } : refuse(stillInGit(manifest, id));
+      return modeInStack(manifest, stack) === "off"
+        ? { ok: true, value }
+        : stillInGit(manifest, id);
     }
     known.push(...manifests.map((one) => one.id));
   }
@@ -182,9 +171,8 @@ async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
     config.stacks.map(async ({ name }) => listToldIds(leavingStack(name, scene))),
   );
   if (told.flat().includes(objectKey(id))) return { ok: true, value };
-  return refuse(
-    findUnknownObject(id, [...known, ...told.flat().flatMap((text) => parseObjectId(text) ?? [])]),
-  );
+  const toldIds = told.flat().flatMap((text) => parseObjectId(text) ?? []);
+  return findUnknownObject(id, [...known, ...toldIds]);
 }
 
 async function findPresent(
@@ -200,7 +188,7 @@ async function findPresent(
   }
   if (owner.kind === "other") {
     const what = `it belongs to ${owner.name}, which another agent syncs`;
-    return refuse({ where: id, what, expected: "the configuration of that agent (--config)" });
+    return invalid(id, what, "the configuration of that agent (--config)");
   }
   const stack = leavingStack(owner.name, scene);
   const config = scene.loaded.config.stacks.find((each) => each.name === owner.name);
@@ -253,22 +241,17 @@ async function findInGit(
   const { manifests, revision } = checked.value.desired;
   const { id } = released.ref;
   const manifest = manifests.find((each) => isSameObject(each.id, id));
-  if (manifest === undefined || isOff(manifest, config)) {
+  if (manifest === undefined || modeInStack(manifest, config) === "off") {
     return { ok: true, value: { ...released, revision } };
   }
-  return refuse(stillInGit(manifest, id));
+  return stillInGit(manifest, id);
 }
 
-function isOff(manifest: Manifest, { mode, modes }: StackConfig): boolean {
-  const rules = { mode, modes: new Map(modes.map((each) => [each.kind, each.mode])) };
-  return modeOf(manifest, rules).mode === "off";
-}
-
-function stillInGit({ place }: Manifest, id: ObjectId): Problem {
+function stillInGit({ place }: Manifest, id: ObjectId): Parsed<never> {
   const where = `${place.file}:${place.line}:${place.column}`;
   const what = `${objectKey(id)} is still in Git, so the agent would manage it again`;
   const expected = `the annotation ${CONTROL_KEYS.mode}: "off" in its manifest; once released, it can be removed from Git without being pruned`;
-  return { where, what, expected };
+  return invalid(where, what, expected);
 }
 
 /** Without the cluster, kinds that nobody knows count as namespaced. */
@@ -286,22 +269,20 @@ function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
 async function findUnknownStack(
   stack: LeavingStack,
   configured: readonly string[],
-): Promise<Problem | undefined> {
+): Promise<Parsed<never> | undefined> {
   if ((await readOwnParent(stack)) !== undefined) return undefined;
   const { kinds, unanswered } = await stack.ports.cluster.findKindsOf(
     `${CONTROL_KEYS.partOf}=${stack.applySetId}`,
   );
   if (kinds.length > 0 || unanswered.length > 0) return undefined;
-  return {
-    where: "arguments",
-    what: `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configured))}`,
-    expected:
-      "a configured stack, or one that still has objects in the cluster (a released stack has none)",
-  };
+  const what = `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configured))}`;
+  const expected =
+    "a configured stack, or one that still has objects in the cluster (a released stack has none)";
+  return invalid("arguments", what, expected);
 }
 
 /** Why the id of what is not in the cluster is that of no object: nobody in Git or in the status of a stack has it either. */
-function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Problem {
+function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<never> {
   const key = objectKey(id);
   const beside = known.filter(
     ({ group, kind, namespace }) =>
@@ -313,11 +294,9 @@ function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Problem {
   );
   const near =
     name === undefined ? suggestKey(key, known.map(objectKey)) : objectKey({ ...id, name });
-  return {
-    where: "arguments",
-    what: `object ${key} not found in the cluster or in Git${suggestionText(near)}`,
-    expected: "the ID of a managed object, as shown by `lockstep status`",
-  };
+  const what = `object ${key} not found in the cluster or in Git${suggestionText(near)}`;
+  const expected = "the ID of a managed object, as shown by `lockstep status`";
+  return invalid("arguments", what, expected);
 }
 
 /** The ids that the agent last told of a stack. @throws {ClusterError} as `readOwnParent` does. */

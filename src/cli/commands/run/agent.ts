@@ -12,7 +12,7 @@ import { describeRef } from "../../../core/source/ref.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside, RunningEmbedded } from "../../context/outside.ts";
 import { withAllStacks } from "../../context/stacks.ts";
-import { openProgress, type Progress } from "../../progress/display.ts";
+import { type Progress, startProgress } from "../../progress/display.ts";
 import { logRejection } from "../../progress/log-entries.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import { tryLines } from "./hints.ts";
@@ -33,18 +33,9 @@ export async function runAgent(
   examples: readonly (string | undefined)[],
   outside: Outside,
 ): Promise<void> {
-  const { config, stacks } = loaded;
-  const live = openLiveRecord(config, stacks);
-  const progress = openProgress(outside.stderr, outside.now);
-  const restoreLog = outside.redirectLog((line) => {
-    progress.print(line);
-  });
-  try {
-    await runOn(loaded, examples, { outside, live, progress });
-  } finally {
-    progress.end();
-    restoreLog();
-  }
+  const live = openLiveRecord(loaded.config, loaded.stacks);
+  const progress = startProgress(outside);
+  await runOn(loaded, examples, { outside, live, progress }).finally(() => progress.end());
 }
 
 /** From the start of the cluster and the servers to their end. */
@@ -68,7 +59,7 @@ async function runOn(
     ring: (repositories) => webhooks.trigger(repositories),
   });
   tellStart(loaded, outside);
-  let hint = embedded === undefined ? "" : hintOf(loaded, { examples, embedded, outside });
+  let hint = embedded === undefined ? "" : hintOf(loaded, examples, embedded, outside);
   try {
     await withAllStacks(loaded, outside, async (opened) =>
       runAsReplica(
@@ -147,21 +138,18 @@ function urlOf({ host, port }: Listen): string {
 /** What to try with the example, told once when it is in sync; empty for everybody else. */
 function hintOf(
   { config, stacks }: LoadedConfig,
-  has: {
-    readonly examples: readonly (string | undefined)[];
-    readonly embedded: RunningEmbedded;
-    readonly outside: Outside;
-  },
+  examples: readonly (string | undefined)[],
+  { kubeconfig }: RunningEmbedded,
+  outside: Outside,
 ): string {
-  const index = has.examples.findIndex((each) => each !== undefined);
+  const index = examples.findIndex((each) => each !== undefined);
   const stack = stacks[index];
-  const repository = has.examples[index];
+  const repository = examples[index];
   if (stack === undefined || repository === undefined) return "";
   const { branch, path } = stack.reports;
   const report = reportPaths({ path, cluster: config.cluster.name, stack: stack.name }).markdown;
-  const { kubeconfig } = has.embedded;
   return paintLines(
     tryLines({ kubeconfig, repository, pageUrl: urlOf(config.agent.page), branch, report }),
-    has.outside.stderr.palette,
+    outside.stderr.palette,
   );
 }

@@ -13,16 +13,16 @@ import { describeProblem, describeRefusal } from "../../../core/messages/errors.
 import type { JsonObject } from "../../../core/object/json.ts";
 import { isRemoteUrl } from "../../../core/source/address.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
-import type { Command } from "../../arguments/command.ts";
+import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
+import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import { renderJson } from "../../output/json.ts";
 import type { Line } from "../../terminal/line.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import { findResources, localConfig, surveyStack } from "./survey.ts";
 
-type Check = Extract<Command, { name: "check" }>;
+type Check = CommandOf<"check">;
 
 /** One entry of `checks` in the JSON output. */
 interface Finding {
@@ -80,10 +80,8 @@ export async function checkSetup(
   if (contents.length > 0 && config.cluster.connect !== "embedded") {
     checks.push(...(await checkPermissions(command, contents, config, outside)));
   }
-  outside.stdout(
-    command.output === "json"
-      ? renderJson({ checks })
-      : paintLines(checks.flatMap(linesOf), outside.palette),
+  showDocument(command, { checks }, outside, (_, { palette }) =>
+    paintLines(checks.flatMap(linesOf), palette),
   );
   return Math.max(...checks.map(exitCodeOf));
 }
@@ -108,15 +106,8 @@ async function checkRepository(
       await outside.checkPush(config, stack);
       return ok("the credentials may push drift reports");
     });
-    findings.push(
-      push.result === "ok"
-        ? push
-        : {
-            ...push,
-            result: "warning",
-            message: `drift reports cannot be pushed: ${push.message}`,
-          },
-    );
+    const message = `drift reports cannot be pushed: ${push.message}`;
+    findings.push(push.result === "ok" ? push : { ...push, result: "warning", message });
   }
   const { pullRequest } = reports;
   if (pullRequest === undefined) return findings;

@@ -1,5 +1,5 @@
 import { dirname, relative, resolve } from "node:path";
-import type { Parsed, Problem } from "../../../core/base/problem.ts";
+import type { Parsed } from "../../../core/base/problem.ts";
 import { countText } from "../../../core/base/text.ts";
 import { ARGO_CD_IMPORTER } from "../../../core/init/argocd.ts";
 import { renderDraft } from "../../../core/init/draft.ts";
@@ -10,7 +10,8 @@ import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { apiVersionOf, parseKind } from "../../../core/object/object-id.ts";
 import { isRemoteUrl } from "../../../core/source/address.ts";
 import type { TypedSource } from "../../../ports/source-locator.ts";
-import { type Command, DEFAULT_CONFIG } from "../../arguments/command.ts";
+import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
+import { invalid } from "../../arguments/problems.ts";
 import type { Outside } from "../../context/outside.ts";
 import { configOf, describeTypedStack } from "../../context/typed-source.ts";
 import { showProblems } from "../../output/errors.ts";
@@ -19,7 +20,7 @@ import { renderJson } from "../../output/json.ts";
 import { paintLines } from "../../terminal/paint.ts";
 import { shellText } from "../../terminal/shell-quote.ts";
 
-type Init = Extract<Command, { name: "init" }>;
+type Init = CommandOf<"init">;
 type Draft = Imported & { readonly context: string | undefined };
 
 /** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
@@ -81,15 +82,9 @@ async function draftImport(command: Init, outside: Outside): Promise<Parsed<Draf
     return { ok: true, value: { ...imported, context: found.value.context ?? command.context } };
   }
   const expected = `${importer.kinds[0]} objects with a Git source`;
-  const problems: Problem[] = imported.unmapped.map(({ object, what }) => ({
-    where: object,
-    what,
-    expected,
-  }));
-  if (problems.length === 0) {
-    problems.push({ where: filename ?? "the cluster", what: "has nothing to import", expected });
-  }
-  return { ok: false, problems };
+  const problems = imported.unmapped.map(({ object, what }) => ({ where: object, what, expected }));
+  if (problems.length > 0) return { ok: false, problems };
+  return invalid(filename ?? "the cluster", "has nothing to import", expected);
 }
 
 interface Found {
@@ -126,16 +121,7 @@ async function readObjects(path: string, outside: Outside): Promise<Parsed<Found
   const read = await outside.readConfig(path);
   if (!read.ok) return read;
   if (read.value === undefined) {
-    return {
-      ok: false,
-      problems: [
-        {
-          where: path,
-          what: "there is no such file",
-          expected: "Kubernetes objects in YAML or JSON",
-        },
-      ],
-    };
+    return invalid(path, "there is no such file", "Kubernetes objects in YAML or JSON");
   }
   const parsed = parseFile({ path, text: read.value });
   return parsed.ok

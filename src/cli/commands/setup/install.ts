@@ -12,7 +12,7 @@ import { findPodProblems, podConfigOf } from "../../../core/install/pod-config.t
 import { rulesByNamespace } from "../../../core/install/rbac.ts";
 import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import type { Command } from "../../arguments/command.ts";
+import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
 import { showProblems } from "../../output/errors.ts";
@@ -22,7 +22,7 @@ import { paintLines } from "../../terminal/paint.ts";
 import { shellText } from "../../terminal/shell-quote.ts";
 import { findResources, localConfig, surveyStack } from "./survey.ts";
 
-type Install = Extract<Command, { name: "install" }>;
+type Install = CommandOf<"install">;
 
 /** kubectl and Helm read YAML 1.1. */
 const STYLE = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 } as const;

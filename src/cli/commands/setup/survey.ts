@@ -77,20 +77,11 @@ export async function findResources(
 
 function definedBy({ id, body }: Manifest): readonly ResourceNames[] {
   if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
-  const [group = "", kind = "", plural = ""] = [
-    ["group"],
-    ["names", "kind"],
-    ["names", "plural"],
-  ].map((path) => textAt(body, "spec", ...path));
-  return [
-    {
-      group,
-      kind,
-      plural,
-      shortNames: [],
-      isNamespaced: valueAt(body, "spec", "scope") !== "Cluster",
-    },
-  ];
+  const group = textAt(body, "spec", "group") ?? "";
+  const kind = textAt(body, "spec", "names", "kind") ?? "";
+  const plural = textAt(body, "spec", "names", "plural") ?? "";
+  const isNamespaced = valueAt(body, "spec", "scope") !== "Cluster";
+  return [{ group, kind, plural, shortNames: [], isNamespaced }];
 }
 
 function guessResource({ group, kind, namespace }: ObjectId): ResourceNames {
