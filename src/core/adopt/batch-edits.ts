@@ -1,11 +1,15 @@
 import { isMap, isScalar, isSeq } from "yaml";
 import { groupBy } from "../base/group-by.ts";
 import { isJsonEqual } from "../object/json.ts";
-import { objectKey } from "../object/object-id.ts";
-import { findChange } from "./changes.ts";
-import type { PlacedWish } from "./file-edits.ts";
-import { followPath } from "./paths.ts";
-import { openAgain, type ReadingBudget, type ReadText, readManifests } from "./reading-budget.ts";
+import { findChange, freed, type PlacedWish } from "./changes.ts";
+import { says } from "./paths.ts";
+import {
+  haveSameIds,
+  openAgain,
+  type ReadingBudget,
+  type ReadText,
+  readManifests,
+} from "./reading-budget.ts";
 import type { OpenDocument, OpenText } from "./text/document.ts";
 import { changesTogether } from "./text/edits.ts";
 import { spanOf } from "./text/node-span.ts";
@@ -48,8 +52,7 @@ interface SplicedWish {
 function changeOf(open: OpenText, wish: PlacedWish): SplicedWish | undefined {
   const document = open.documents[wish.document];
   if (document === undefined) return undefined;
-  const freed = { ...wish, desired: undefined, isAddition: false };
-  const found = findChange(document.value, wish.at, freed);
+  const found = findChange(document.value, wish.at, freed(wish));
   if (typeof found === "string" || isNearAnchor(open, document, found)) return undefined;
   const changes = piecesOf(document.value, found);
   const splices = changesTogether(open, document, changes);
@@ -122,22 +125,13 @@ function isSaid(
   read: ReadText["manifests"],
   changes: readonly SplicedWish[],
 ): boolean {
-  const isSameSet = isJsonEqual(
-    old.map(({ id }) => objectKey(id)),
-    read.map(({ id }) => objectKey(id)),
-  );
   const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body ?? null));
   const meant = new Set(
     changes.map(({ wish: { document, at } }) => JSON.stringify([document, at])),
   );
   return (
-    isSameSet &&
+    haveSameIds(old, read) &&
     changed.length === meant.size &&
-    changes.every(({ wish: { path: field, live } }) =>
-      changed.some(({ body }) => {
-        const { left, value } = followPath(body, field);
-        return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
-      }),
-    )
+    changes.every(({ wish }) => changed.some(({ body }) => says(body, wish.path, wish.live)))
   );
 }

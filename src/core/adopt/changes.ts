@@ -22,6 +22,19 @@ export interface Wish {
   readonly isAddition: boolean;
 }
 
+/** A wish for one object of a file. */
+export interface PlacedWish extends Wish {
+  /** Which document of the file, from 0. */
+  readonly document: number;
+  /** Where in the document the manifest begins: not at its root in a `List`. */
+  readonly at: readonly Step[];
+}
+
+/** What Git said is compared once: other wishes change the text meanwhile. */
+export function freed<Each extends Wish>(wish: Each): Each {
+  return { ...wish, desired: undefined, isAddition: false };
+}
+
 /** The change of a document that fulfils a wish, or why there is none. @param at - Where the manifest begins. */
 export function findChange(
   document: Json,

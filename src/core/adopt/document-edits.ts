@@ -3,11 +3,10 @@ import { groupBy } from "../base/group-by.ts";
 import type { ManifestPlace, WrittenManifest } from "../manifest/manifest.ts";
 import { locateNode } from "../manifest/yaml/document.ts";
 import { isJsonEqual, type Step, valueAt } from "../object/json.ts";
-import { objectKey } from "../object/object-id.ts";
-import type { Wish } from "./changes.ts";
-import { type EditedFile, editFile, type PlacedWish } from "./file-edits.ts";
+import type { PlacedWish, Wish } from "./changes.ts";
+import { type EditedFile, editFile } from "./file-edits.ts";
 import { followPath } from "./paths.ts";
-import { openAgain, type ReadingBudget, readManifests } from "./reading-budget.ts";
+import { haveSameIds, openAgain, type ReadingBudget, readManifests } from "./reading-budget.ts";
 import { countBreaks, type OpenText, splitDocuments, type TextPart } from "./text/document.ts";
 
 /** A file that says what the agent reads. It need not be the commit's to the letter. */
@@ -130,28 +129,19 @@ function isSame(
   touched: ReadonlySet<ManifestPlace>,
 ): boolean {
   return (
-    read?.length === old.length &&
-    old.every(({ id, body, place }, index) => {
-      const other = read[index];
-      if (other === undefined || objectKey(other.id) !== objectKey(id)) return false;
-      return touched.has(place) || isJsonEqual(other.body, body);
-    })
+    read !== undefined &&
+    haveSameIds(old, read) &&
+    old.every(
+      ({ body, place }, index) => touched.has(place) || isJsonEqual(read[index]?.body, body),
+    )
   );
-}
-
-/** Where in a text a manifest is. */
-interface ManifestSpot {
-  /** From 0. */
-  readonly document: number;
-  /** From the root of the document: empty, or the way to an item of a `List`. */
-  readonly at: readonly Step[];
 }
 
 /** Finds the manifest that begins at a place, `undefined` when none does: the text is another one. */
 function locateManifest(
   open: OpenText,
   place: Pick<ManifestPlace, "line" | "column">,
-): ManifestSpot | undefined {
+): Pick<PlacedWish, "document" | "at"> | undefined {
   const offset = open.offsetOf(place.line) + place.column - 1;
   for (const [document, { root }] of open.documents.entries()) {
     const at = wayTo(root, offset);

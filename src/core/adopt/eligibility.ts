@@ -1,12 +1,11 @@
 import type { Drift } from "../drift/drift.ts";
 import { KUSTOMIZATION_FILE } from "../manifest/files/selection.ts";
 import type { Manifest } from "../manifest/manifest.ts";
-import type { Step } from "../object/json.ts";
-import { canonicalText, isJsonEqual, isJsonList, isJsonObject, type Json } from "../object/json.ts";
+import { canonicalText, isJsonList, isJsonObject, type Json, type Step } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 import type { FieldPath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
-import { changesControlKeys, followPath, namesControlKey, parsePath } from "./paths.ts";
+import { changesControlKeys, followPath, namesControlKey, parsePath, says } from "./paths.ts";
 
 /** Characters of a live value as JSON. */
 const VALUE_MAX = 64 * 1024;
@@ -143,7 +142,5 @@ export function isSaidByGit(
   { body }: Manifest,
 ): boolean {
   const steps = parsePath(path);
-  if (steps === undefined || steps.length === 0) return false;
-  const { left, value } = followPath(body, steps);
-  return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
+  return steps !== undefined && steps.length > 0 && says(body, steps, live);
 }

@@ -1,23 +1,20 @@
 import type { WrittenManifest } from "../manifest/manifest.ts";
-import { canonicalText, isJsonEqual, type Json, type Step, valueAt } from "../object/json.ts";
-import { objectKey } from "../object/object-id.ts";
+import { canonicalText, isJsonEqual, type Json, valueAt } from "../object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editTogether } from "./batch-edits.ts";
-import { findChange, type Wish } from "./changes.ts";
-import { followPath } from "./paths.ts";
-import { openAgain, type ReadingBudget, type ReadText, readManifests } from "./reading-budget.ts";
+import { findChange, freed, type PlacedWish } from "./changes.ts";
+import { says } from "./paths.ts";
+import {
+  haveSameIds,
+  openAgain,
+  type ReadingBudget,
+  type ReadText,
+  readManifests,
+} from "./reading-budget.ts";
 import { hasAnchor, type OpenText } from "./text/document.ts";
 import { changesTogether, editText } from "./text/edits.ts";
 import { piecesOf, type TextChange, withChange } from "./text/text-change.ts";
 import { spliced } from "./text/text-lines.ts";
-
-/** A wish for one object of a file. */
-export interface PlacedWish extends Wish {
-  /** Which document of the file, from 0. */
-  readonly document: number;
-  /** Where in the document the manifest begins: not at its root in a `List`. */
-  readonly at: readonly Step[];
-}
 
 /** What became of the wishes, in their order, and the text with all of them that could be fulfilled. */
 export interface EditedFile {
@@ -95,11 +92,6 @@ function reasonBefore(open: OpenText, wish: PlacedWish): Outcome | undefined {
   const value = open.documents[wish.document]?.value;
   const change = value === undefined ? "no-manifest" : findChange(value, wish.at, wish);
   return typeof change === "string" ? change : undefined;
-}
-
-/** What Git said is compared once: other wishes change the text meanwhile. */
-function freed(wish: PlacedWish): PlacedWish {
-  return { ...wish, desired: undefined, isAddition: false };
 }
 
 function newlyFulfilled(
@@ -205,23 +197,12 @@ function findManifestFault(
   read: readonly WrittenManifest[],
   told: PlacedWish | undefined,
 ): UnadoptedReason | undefined {
-  const isSameSet =
-    old.length === read.length &&
-    old.every(({ id }, index) => {
-      const other = read[index];
-      return other !== undefined && objectKey(other.id) === objectKey(id);
-    });
-  if (!isSameSet) return "no-safe-edit";
+  if (!haveSameIds(old, read)) return "no-safe-edit";
   const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body));
   // What is stripped from a manifest would not reach the cluster.
   if (changed.length === 0) return "control-key";
-  const isSaid = told === undefined || changed.some((manifest) => says(manifest, told));
+  const isSaid = told === undefined || changed.some(({ body }) => says(body, told.path, told.live));
   return isSaid ? undefined : "control-key";
-}
-
-function says({ body }: WrittenManifest, { path, live }: Wish): boolean {
-  const { left, value } = followPath(body, path);
-  return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
 }
 
 /** Characters that are read for several changes that cannot be made at once. */

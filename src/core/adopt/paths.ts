@@ -1,4 +1,3 @@
-import { unescapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import {
   isJsonEqual,
@@ -9,6 +8,7 @@ import {
   valueAt,
 } from "../object/json.ts";
 import { parseJsonText } from "../object/json-text.ts";
+import { pointerSegments } from "../object/pointer.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 
@@ -57,12 +57,8 @@ function indexOf(list: readonly Json[], element: PathElement): number | undefine
  * @returns `undefined` for text that is no path.
  */
 export function parsePath(text: string): readonly PathElement[] | undefined {
-  if (text === "") return [];
-  if (!text.startsWith("/")) return undefined;
-  const elements = text
-    .slice(1)
-    .split("/")
-    .map((segment) => parseSegment(unescapePathComponent(segment)));
+  if (text !== "" && !text.startsWith("/")) return undefined;
+  const elements = pointerSegments(text).map(parseSegment);
   return elements.every((element) => element !== undefined) ? elements : undefined;
 }
 
@@ -148,4 +144,10 @@ export function withoutControlKeys(value: Json): Json {
       .filter(([key]) => !isControlKey(key))
       .map(([key, member]) => [key, withoutControlKeys(member)]),
   );
+}
+
+/** Whether a body has the live value at a path, or nothing where the cluster has nothing. */
+export function says(body: Json, path: FieldPath, live: Json | undefined): boolean {
+  const { left, value } = followPath(body, path);
+  return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
 }

@@ -1,5 +1,7 @@
+import { haveSameItems } from "../base/memoize.ts";
 import type { WrittenManifest } from "../manifest/manifest.ts";
 import { parseFile } from "../manifest/parsing/file.ts";
+import { objectKey } from "../object/object-id.ts";
 import { type OpenText, openText } from "./text/document.ts";
 
 /** What is left to be read for one file, in characters: reading back is what takes the time of an edit. */
@@ -32,4 +34,15 @@ export function readManifests(
   budget.left -= text.length;
   const parsed = parseFile({ path, text });
   return parsed.ok ? parsed.value.manifests : undefined;
+}
+
+/** Whether two readings of a file have the same objects in the same order. */
+export function haveSameIds(
+  old: readonly WrittenManifest[],
+  read: readonly WrittenManifest[],
+): boolean {
+  return haveSameItems(
+    old.map(({ id }) => objectKey(id)),
+    read.map(({ id }) => objectKey(id)),
+  );
 }

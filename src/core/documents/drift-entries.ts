@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
+import { compareUtf16 } from "../base/text.ts";
 import { canonicalText } from "../object/json.ts";
 import { pointerSegments } from "../object/pointer.ts";
 import type { DriftStatus } from "./status-document.ts";
@@ -12,9 +13,7 @@ export function driftIdentity(
 
 /** Orders by identity, so that a report does not depend on the order in which objects were looked at. */
 export function compareDrift(a: DriftStatus, b: DriftStatus): number {
-  const [left, right] = [driftIdentity(a), driftIdentity(b)];
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
+  return compareUtf16(driftIdentity(a), driftIdentity(b));
 }
 
 /** When a drift came about: as the cluster recorded it, or when the agent first saw it. RFC 3339 in UTC. */
@@ -34,9 +33,7 @@ export function findDriftTime({
 
 /** The newest first; those of which nobody knows when last. To the second, times sort as text. */
 export function compareNewest(a: DriftStatus, b: DriftStatus): number {
-  const [left, right] = [findDriftTime(a)?.time ?? "", findDriftTime(b)?.time ?? ""];
-  if (left === right) return 0;
-  return left < right ? 1 : -1;
+  return compareUtf16(findDriftTime(b)?.time ?? "", findDriftTime(a)?.time ?? "");
 }
 
 /** As the report has it: a time that passes by itself is no news. */

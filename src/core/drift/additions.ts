@@ -15,7 +15,7 @@ import {
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
-import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
+import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
 import { attributeValue } from "./attribution.ts";
 import {
@@ -158,7 +158,6 @@ function describe(scene: DriftScene, path: FieldPath, added: readonly AddedPaths
     .filter((part) => !isEmptySet(part.paths));
   const owners = parts.map((part) => part.entry);
   const beside = ownersOf(scene, path).filter((entry) => !owners.includes(entry));
-  const live = resolvePath(scene.input.live, path);
   const text = formatPath(path);
   const isKnown = scene.git !== undefined;
   const moves = isKnown ? parts.flatMap((part) => movable(scene, part, text)) : [];
@@ -168,7 +167,7 @@ function describe(scene: DriftScene, path: FieldPath, added: readonly AddedPaths
       class: isKnown ? "added" : "changed",
       path: text,
       desired: undefined,
-      live: live.kind === "found" ? live.value : undefined,
+      live: valueIn(scene.input.live, path),
       ...attributeValue(owners, beside),
     },
     place: path,

@@ -1,5 +1,7 @@
+import { compareUtf16 } from "../base/text.ts";
 import { isEmptySet } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
+import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
 import type { FoundDrift } from "./context.ts";
 import type { Drift } from "./drift.ts";
@@ -58,24 +60,15 @@ export const UNATTRIBUTED: Attribution = {
 function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
   const merged = Number(isAttributable(a)) - Number(isAttributable(b));
   const applied = Number(a.operation === "Apply") - Number(b.operation === "Apply");
-  return merged || applied || compareTimes(b.time, a.time);
-}
-
-/** RFC 3339 with whole seconds in UTC sorts as text; none is the oldest, as the server sorts. */
-function compareTimes(a: string | undefined, b: string | undefined): number {
-  const [left, right] = [a ?? "", b ?? ""];
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
+  // RFC 3339 with whole seconds in UTC sorts as text; none is the oldest, as the server sorts.
+  return merged || applied || compareUtf16(b.time ?? "", a.time ?? "");
 }
 
 /**
  * From whom a revert moved an addition to our entry, while the apply that takes it away did not come to pass: our entry owns it
  * since, and the list no longer says who wrote it.
  */
-export type Transferred = Pick<
-  Drift,
-  "path" | "manager" | "operation" | "at" | "attribution" | "sharedWith"
->;
+export type Transferred = Attribution & Pick<Drift, "path">;
 
 /** Of one object. */
 const TRANSFERRED_MAX = 100;
@@ -102,8 +95,6 @@ export function attributeTransferred(
 ): Drift {
   const isOursAlone = moves.length === 0 && isEmptySet(claims) && drift.manager === "";
   if (drift.class !== "added" || !isOursAlone) return drift;
-  const from = transferred.find(
-    ({ path }) => drift.path === path || drift.path.startsWith(`${path}/`),
-  );
+  const from = transferred.find(({ path }) => isPlaceOrBelow(path, drift.path));
   return from === undefined ? drift : { ...drift, ...from, path: drift.path };
 }

@@ -1,10 +1,11 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../object/json.ts";
+import type { Mismatch } from "../ownership/fields/atomic-values.ts";
 import { type Difference, diffJson, itemsByKey } from "../ownership/fields/diff.ts";
 import { EMPTY_SET, leavesOf, ownsPath } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
+import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import { type DriftScene, type FoundDrift, isReleased, ownersOf } from "./context.ts";
@@ -62,11 +63,8 @@ function writtenValues(scene: DriftScene, shape: MergeShape): readonly Change[] 
   return intent === "unknown" ? takenOver(scene) : lostValues(scene, { intent, shape });
 }
 
-interface Change {
-  readonly path: FieldPath;
+interface Change extends Mismatch {
   readonly class: "changed" | "removed" | "added";
-  readonly live: Json | undefined;
-  readonly desired: Json | undefined;
 }
 
 /** `undefined` without the server's judgement. */
@@ -103,21 +101,17 @@ interface Judge {
 /** Another order counts only among items that Git sets: what else is in the list may stand anywhere. */
 function isRealOrder(difference: Difference, { intent, shape }: Judge): boolean {
   if (difference.kind !== "order") return true;
-  const wanted = orderOf(resolvePath(intent, difference.path), shapeBelow(shape, difference.path));
-  const [before, after] = [difference.before, difference.after].map((value = null) =>
-    orderOf({ kind: "found", value }, shapeBelow(shape, difference.path)).filter((item) =>
-      wanted.includes(item),
-    ),
+  const below = shapeBelow(shape, difference.path);
+  const wanted = orderOf(valueIn(intent, difference.path), below);
+  const [before, after] = [difference.before, difference.after].map((value) =>
+    orderOf(value, below).filter((item) => wanted.includes(item)),
   );
   return JSON.stringify(before) !== JSON.stringify(after);
 }
 
-function orderOf(
-  list: ReturnType<typeof resolvePath>,
-  shape: MergeShape | undefined,
-): readonly string[] {
-  if (list.kind === "missing" || !isJsonList(list.value) || shape === undefined) return [];
-  return [...(itemsByKey(list.value, shape) ?? new Map<string, unknown>()).keys()];
+function orderOf(list: Json | undefined, shape: MergeShape | undefined): readonly string[] {
+  if (!isJsonList(list) || shape === undefined) return [];
+  return [...(itemsByKey(list, shape)?.keys() ?? [])];
 }
 
 function asChange(difference: Difference, intent: JsonObject): Change {

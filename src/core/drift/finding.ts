@@ -1,4 +1,5 @@
 import { compareText } from "../base/text.ts";
+import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
 import { findAdded } from "./additions.ts";
 import { type AllowedChange, findChanged } from "./changes.ts";
 import { type DriftInput, type FoundDrift, openScene } from "./context.ts";
@@ -31,7 +32,7 @@ export function findDrift(input: DriftInput): DriftFinding {
   const added = [...findAdded(scene), ...findUnowned(scene)];
   const changed = findChanged(scene);
   const unexplained = changed.found.filter(
-    ({ drift }) => !added.some((addition) => isWithin(drift.path, addition.drift.path)),
+    ({ drift }) => !added.some((addition) => isPlaceOrBelow(addition.drift.path, drift.path)),
   );
   const faults = findOwnershipFaults(scene);
   const mayBeDefaults = added.length > 0 || (isOwnLost(scene) && scene.entries.length > 0);
@@ -45,11 +46,6 @@ export function findDrift(input: DriftInput): DriftFinding {
     isLegacy: faults.some(({ drift }) => drift.class === "legacy"),
     isStripped: scene.isStripped,
   };
-}
-
-/** The path is the place itself or lies below it. */
-function isWithin(path: string, place: string): boolean {
-  return path === place || path.startsWith(`${place}/`);
 }
 
 function compareDrifts(a: Drift, b: Drift): number {

@@ -7,7 +7,7 @@ import {
 } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { formatPath } from "../ownership/fields/path.ts";
-import { type Resolved, resolvePath } from "../ownership/fields/resolution.ts";
+import { resolvePath, valueIn } from "../ownership/fields/resolution.ts";
 
 /**
  * Canonical text of the values at all paths of our entry; the caller digests it. Another digest later is a suspicion that
@@ -15,31 +15,30 @@ import { type Resolved, resolvePath } from "../ownership/fields/resolution.ts";
  * others add to it does not matter; list items count in the order in which they stand.
  */
 export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
-  return canonicalText(linesOf({ kind: "found", value: live }, ownEntry.fields, ""));
+  return canonicalText(linesOf(live, ownEntry.fields, ""));
 }
 
 /** @param here What stands at the prefix (text of `formatPath`): looked up once for all that is below it. */
-function linesOf(here: Resolved, set: FieldSet, prefix: string): readonly Json[] {
+function linesOf(here: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
   return nodesAsTheyStand(here, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
-    const found = here.kind === "found" ? resolvePath(here.value, [node.element]) : here;
+    const found = here === undefined ? undefined : valueIn(here, [node.element]);
     const below = linesOf(found, node.children, path);
     return node.isMember ? [[path, ...stateOf(found, node)], ...below] : below;
   });
 }
 
 /** Empty for a path that is gone. */
-function stateOf(found: Resolved, node: FieldNode): readonly Json[] {
-  if (found.kind === "missing") return [];
-  return isLeaf(node) ? ["value", found.value] : ["present"];
+function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
+  if (found === undefined) return [];
+  return isLeaf(node) ? ["value", found] : ["present"];
 }
 
 /** Fields in canonical order; items of a list in the order of the live list, those that are gone last. */
-function nodesAsTheyStand(here: Resolved, set: FieldSet): readonly FieldNode[] {
+function nodesAsTheyStand(here: Json | undefined, set: FieldSet): readonly FieldNode[] {
   const nodes = sortedNodes(set);
-  if (here.kind === "missing" || !isJsonList(here.value)) return nodes;
-  const items = here.value;
-  const places = new Map(nodes.map((node) => [node, placeIn(items, node)]));
+  if (!isJsonList(here)) return nodes;
+  const places = new Map(nodes.map((node) => [node, placeIn(here, node)]));
   return nodes.toSorted((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
 }
 

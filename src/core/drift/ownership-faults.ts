@@ -15,7 +15,7 @@ import {
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { isLetGoMark } from "../ownership/release.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
 import { findReleaseInside } from "../released/released-path.ts";
@@ -118,8 +118,7 @@ function asFault(
   if (isEmptySet(found.paths)) return [];
   const paths = pathsOf(found.paths);
   const path = commonStart(paths);
-  const live = resolvePath(scene.input.live, path);
-  const value = paths.length === 1 && live.kind === "found" ? live.value : undefined;
+  const value = paths.length === 1 ? valueIn(scene.input.live, path) : undefined;
   return [
     {
       ...fault(scene, { class: found.class, path: formatPath(path), value, owners: [found.entry] }),

@@ -2,7 +2,7 @@ import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { type FieldSet, hasPath, pathsOf } from "../ownership/fields/field-set.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath } from "../ownership/fields/resolution.ts";
+import { valueIn } from "../ownership/fields/resolution.ts";
 import type { Move } from "../ownership/transfer.ts";
 import { attribute } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
@@ -14,17 +14,14 @@ export function describeStays(
   stays: readonly Move[],
 ): readonly Drift[] {
   return stays.flatMap(({ entry, paths }) =>
-    topPaths(paths).map((path) => {
-      const value = resolvePath(live, path);
-      return {
-        id,
-        class: "coowned",
-        path: formatPath(path),
-        desired: undefined,
-        live: value.kind === "found" ? value.value : undefined,
-        ...attribute([entry]),
-      };
-    }),
+    topPaths(paths).map((path) => ({
+      id,
+      class: "coowned",
+      path: formatPath(path),
+      desired: undefined,
+      live: valueIn(live, path),
+      ...attribute([entry]),
+    })),
   );
 }
 

@@ -11,9 +11,14 @@ import {
 import { isBuiltInKind } from "../object/kind-family.ts";
 import { diffJson } from "../ownership/fields/diff.ts";
 import { differenceSets, hasPath, isEmptySet } from "../ownership/fields/field-set.ts";
-import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import {
+  identityOf,
+  type ManagerEntry,
+  readManagerEntries,
+} from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
-import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
+import { fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { isPlaceOrBelow } from "../ownership/fields/pattern.ts";
 import { isAttributable } from "../ownership/rules/field-managers.ts";
 import { type AtomicEdit, noteAtomicEdits } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
@@ -101,10 +106,7 @@ function isForeignApply(writer: ManagerEntry | undefined): boolean {
   return writer?.operation === "Apply" && !hasPath(writer.fields, PART_OF);
 }
 
-const PART_OF: FieldPath = ["metadata", "labels", CONTROL_KEYS.partOf].map((name) => ({
-  kind: "field",
-  name,
-}));
+const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
 
 /** Without what the entry owns: that would be kept in memory, too. */
 function nameOf(writer: ManagerEntry | undefined): SeenEdit["writer"] {
@@ -137,12 +139,6 @@ function hasGained(before: ManagerEntry | undefined, after: ManagerEntry): boole
   return !isEmptySet(differenceSets(after.fields, before.fields));
 }
 
-/** An Apply entry stays the same one at another API version. */
-function identityOf({ manager, operation, subresource, apiVersion }: ManagerEntry): string {
-  const version = operation === "Update" ? apiVersion : "";
-  return JSON.stringify([manager, operation, subresource, version]);
-}
-
 /** What may be Git's. */
 function comparedPart(object: JsonObject): JsonObject {
   const { status: _, metadata, ...rest } = object;
@@ -153,7 +149,7 @@ function comparedPart(object: JsonObject): JsonObject {
 
 /** One is the other, or lies in it. */
 function isRelated(a: string, b: string): boolean {
-  return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
+  return isPlaceOrBelow(a, b) || isPlaceOrBelow(b, a);
 }
 
 /**

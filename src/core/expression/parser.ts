@@ -3,6 +3,7 @@ import { type FieldPath, type FieldStep, memberPath } from "./field-path.ts";
 import {
   type Cursor,
   fail,
+  isSign,
   openCursor,
   peek,
   splitExpression,
@@ -197,10 +198,6 @@ function readOperand(cursor: Cursor): Operand {
 function readTruth(cursor: Cursor, token: Token): Operand {
   take(cursor);
   return { kind: "literal", value: token.text === "true" };
-}
-
-function isSign(token: Token | undefined, sign: string): boolean {
-  return token?.kind === "sign" && token.text === sign;
 }
 
 /**

@@ -65,16 +65,17 @@ export function peek({ tokens, at }: Cursor): Token | undefined {
   return tokens[at];
 }
 
-export function take(cursor: Cursor): Token | undefined {
-  const token = cursor.tokens[cursor.at];
+export function take(cursor: Cursor): void {
   cursor.at += 1;
-  return token;
+}
+
+export function isSign(token: Token | undefined, sign: string): boolean {
+  return token?.kind === "sign" && token.text === sign;
 }
 
 /** Takes the next piece if it is this sign, and says whether it was. */
 export function takeSign(cursor: Cursor, sign: string): boolean {
-  const token = peek(cursor);
-  if (token?.kind !== "sign" || token.text !== sign) return false;
+  if (!isSign(peek(cursor), sign)) return false;
   cursor.at += 1;
   return true;
 }

@@ -16,12 +16,7 @@ export function renderGraph(
   modes?: ReadonlyMap<ObjectKey, Mode>,
 ): string {
   const document = describeGraph(graph, modes);
-  switch (format) {
-    case "text":
-      return renderText(document, graph);
-    case "mermaid":
-      return renderMermaid(document);
-  }
+  return format === "text" ? renderText(document, graph) : renderMermaid(document);
 }
 
 function renderText({ nodes, edges }: GraphDocument, { cycles }: Graph): string {

@@ -12,20 +12,13 @@ import { type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
-import type { ObjectProblem } from "./model/graph-object.ts";
+import type { SetEdges } from "./model/graph-object.ts";
 import type { ObjectSet } from "./model/object-set.ts";
 import { findStructureEdges } from "./structure/edges.ts";
 import { findPodSetupEdges } from "./structure/pod-setup.ts";
 
 /** The edges of all sources, one for each dependent and target. */
-export function findEdges(
-  set: ObjectSet,
-  catalogue: Catalogue,
-): Pick<Graph, "waves"> & {
-  readonly edges: readonly Edge[];
-  readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Lint[];
-} {
+export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "waves"> & SetEdges {
   const associations = set.objects.map((object) => ({
     object,
     ...findAssociationEdges(object, catalogue, set),

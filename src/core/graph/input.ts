@@ -1,4 +1,4 @@
-import type { Manifest, ScopeOf } from "../manifest/manifest.ts";
+import { type Manifest, placeText, type ScopeOf } from "../manifest/manifest.ts";
 import type { PodTemplates } from "../references/pod-specs.ts";
 import type { Association } from "./associations/catalogue.ts";
 import type { VersionPaths } from "./declared-version.ts";
@@ -26,8 +26,6 @@ export function indexManifests({
   isPartial,
   templates,
 }: GraphInput): ObjectSet {
-  const objects = manifests.map(({ id, body, place }) => {
-    return { id, body, where: `${place.file}:${place.line}:${place.column}` };
-  });
+  const objects = manifests.map(({ id, body, place }) => ({ id, body, where: placeText(place) }));
   return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates });
 }

@@ -5,7 +5,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRefused } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
-import { describeState } from "./stack-state.ts";
+import { describeState, type StateInWords } from "./stack-state.ts";
 
 /** How far a commit came, as a forge shows it beside the commit. */
 export interface CommitState {
@@ -43,10 +43,7 @@ function describeInForce(stack: StackStatus, max: number): CommitState {
 }
 
 /** A commit that was applied is none that failed, whatever others changed since. */
-function stateOf(
-  own: StackStatus,
-  tone: ReturnType<typeof describeState>["tone"],
-): CommitState["state"] {
+function stateOf(own: StackStatus, tone: StateInWords["tone"]): CommitState["state"] {
   if (tone === "wait") return "pending";
   const isApplied =
     own.objects.every(isSettled) && own.refusals.length === 0 && own.problems.length === 0;

@@ -1,6 +1,7 @@
+import { groupBy } from "../base/group-by.ts";
 import { memoizeScan } from "../base/memoize.ts";
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
-import { kindKey } from "../object/object-id.ts";
+import { kindKey, parseKind } from "../object/object-id.ts";
 
 /** An id as people read it. */
 export type Naming = (id: string) => string;
@@ -36,19 +37,10 @@ function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
 }
 
-function partsOf(id: string): {
-  readonly kind: string;
-  readonly group: string;
-  readonly rest: string;
-} {
+function partsOf(id: string): ReturnType<typeof parseKind> & { readonly rest: string } {
   const slash = id.indexOf("/");
   const key = slash < 0 ? id : id.slice(0, slash);
-  const dot = key.indexOf(".");
-  return {
-    kind: dot < 0 ? key : key.slice(0, dot),
-    group: dot < 0 ? "" : key.slice(dot + 1),
-    rest: slash < 0 ? "" : id.slice(slash),
-  };
+  return { ...parseKind(key), rest: id.slice(key.length) };
 }
 
 /** Versions in words: one when Git and the cluster agree, else both; empty when the object has none. */
@@ -77,11 +69,5 @@ export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
 export function groupByTier(
   objects: readonly ObjectStatus[],
 ): readonly (readonly [tier: number, members: readonly ObjectStatus[]])[] {
-  const tiers = new Map<number, ObjectStatus[]>();
-  for (const object of objects) {
-    const members = tiers.get(object.tier);
-    if (members === undefined) tiers.set(object.tier, [object]);
-    else members.push(object);
-  }
-  return [...tiers].toSorted(([a], [b]) => a - b);
+  return [...groupBy(objects, ({ tier }) => tier)].toSorted(([a], [b]) => a - b);
 }

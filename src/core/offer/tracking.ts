@@ -9,7 +9,6 @@ import {
   type Offer,
   type OfferableDrift,
   type OfferBook,
-  type OfferedDrift,
   OPENING,
 } from "./offer.ts";
 
@@ -105,10 +104,6 @@ function placeOf({ drift }: Offer): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 
-function isSameDrift({ drift }: Offer, other: OfferedDrift): boolean {
-  return identityOf(drift) === identityOf(other);
-}
-
 /** The time of the last sight is no news while a drift is there. */
 function isSameBook(book: OfferBook, next: OfferBook): boolean {
   return (
@@ -124,7 +119,7 @@ function isSameOffer(offer: Offer, other: Offer): boolean {
   return (
     offer.state === other.state &&
     (offer.state === "open" || offer.foundAtMs === other.foundAtMs) &&
-    isSameDrift(offer, other.drift) &&
+    identityOf(offer.drift) === identityOf(other.drift) &&
     offer.drift.withheld === other.drift.withheld &&
     isJsonEqual(offer.drift.desired, other.drift.desired)
   );

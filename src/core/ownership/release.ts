@@ -1,11 +1,10 @@
-import type { Operation } from "fast-json-patch";
-import { escapePathComponent } from "fast-json-patch";
+import { escapePathComponent, type Operation } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
 import { hasPath } from "./fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
-import type { FieldPath } from "./fields/path.ts";
+import { fieldPath } from "./fields/path.ts";
 
 interface LetGoInput {
   /** The object as read. */
@@ -86,7 +85,7 @@ const MANAGER = "lockstep-released";
 /** No object has it: it only stands in the mark. */
 const KEY = "lockstep.dev/released";
 
-const PATH: FieldPath = ["metadata", "annotations", KEY].map((name) => ({ kind: "field", name }));
+const PATH = fieldPath(["metadata", "annotations", KEY]);
 
 /**
  * What is left of our entry on an object that was let go: an entry that owns nothing that is there. A list without any entry

@@ -14,7 +14,12 @@ import {
   unionSets,
 } from "./fields/field-set.ts";
 import { formatFieldSet } from "./fields/fields-v1.ts";
-import { isOwnEntry, type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
+import {
+  identityOf,
+  isOwnEntry,
+  type ManagerEntry,
+  readManagerEntries,
+} from "./fields/manager-entry.ts";
 import { resolvePath } from "./fields/resolution.ts";
 import { isOfMainResource } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
@@ -188,10 +193,4 @@ function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> 
     paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, moved));
   }
   return paths;
-}
-
-/** The server's identity of an entry; an Apply entry is the same at every version. */
-function identityOf(entry: ManagerEntry): string {
-  const version = entry.operation === "Update" ? entry.apiVersion : "";
-  return JSON.stringify([entry.manager, entry.operation, entry.subresource, version]);
 }

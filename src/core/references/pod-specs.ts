@@ -9,33 +9,23 @@ export type PodTemplates = ReadonlyMap<string, readonly string[]>;
  * ones have them, a `podTemplate` in any section or list of the spec, and where the config says so.
  */
 export function findPodSpecs(
-  object: { readonly id: ObjectId; readonly body: JsonObject },
+  { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
   templates: PodTemplates,
 ): readonly JsonObject[] {
-  const { id, body } = object;
+  const usual =
+    id.group === "" && id.kind === "Pod" ? [objectAt(body, "spec")] : findUsualSpecs(body);
   const place = templates.get(kindKey(id));
-  const specs =
-    place === undefined
-      ? findUsualSpecs(object)
-      : [...findUsualSpecs(object), objectAt(body, ...place, "spec")];
+  const specs = place === undefined ? usual : [...usual, objectAt(body, ...place, "spec")];
   return [...new Set(specs.filter(isJsonObject))];
 }
 
-function findUsualSpecs({
-  id,
-  body,
-}: {
-  readonly id: ObjectId;
-  readonly body: JsonObject;
-}): readonly (JsonObject | undefined)[] {
-  return id.group === "" && id.kind === "Pod"
-    ? [objectAt(body, "spec")]
-    : [
-        ...TEMPLATE_PLACES.map((place) => objectAt(body, "spec", ...place, "spec")),
-        ...Object.values(objectAt(body, "spec") ?? {})
-          .flatMap((each) => (isJsonList(each) ? each : [each]))
-          .map((part) => objectAt(part, "podTemplate", "spec")),
-      ];
+function findUsualSpecs(body: JsonObject): readonly (JsonObject | undefined)[] {
+  return [
+    ...TEMPLATE_PLACES.map((place) => objectAt(body, "spec", ...place, "spec")),
+    ...Object.values(objectAt(body, "spec") ?? {})
+      .flatMap((each) => (isJsonList(each) ? each : [each]))
+      .map((part) => objectAt(part, "podTemplate", "spec")),
+  ];
 }
 
 const TEMPLATE_PLACES = [

@@ -1,5 +1,5 @@
 import type { AutoscalerEntry } from "../catalogue/schema/integration.ts";
-import type { Lint, Manifest } from "../manifest/manifest.ts";
+import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
 import { readablePath } from "../object/pointer.ts";
 import { formatPath } from "../ownership/fields/path.ts";
@@ -13,7 +13,7 @@ export function describeRelease(
   { atomic, overruled = [] }: Released,
   places: readonly ReleasedPlace[],
 ): readonly Lint[] {
-  const where = `${place.file}:${place.line}:${place.column}`;
+  const where = placeText(place);
   const object = objectKey(id);
   const set = places
     .filter(({ by }) => by.isPlaceholder !== true)

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
-import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { matchesPattern } from "../ownership/fields/pattern.ts";
+import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { isPlaceOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
 
 /** A path of one object that we gave up: left out of every apply but the create, and no drift. */
 export interface ReleasedPath {
@@ -43,15 +43,13 @@ export function findReleaseInside(
 /** Without these an object would be ours no more: no rule gives them up. */
 const CONTROL_PATHS: ReadonlySet<string> = new Set(
   ["labels", "annotations"].flatMap((field) =>
-    Object.values(CONTROL_KEYS).map((key) =>
-      formatPath(["metadata", field, key].map((name) => ({ kind: "field", name }))),
-    ),
+    Object.values(CONTROL_KEYS).map((key) => formatPath(fieldPath(["metadata", field, key]))),
   ),
 );
 
 function covers({ kind, path }: ReleasedPath, text: string): boolean {
   if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
-  return text === path || (kind === "place" && text.startsWith(`${path}/`));
+  return kind === "place" ? isPlaceOrBelow(path, text) : text === path;
 }
 
 /** What gave a path up, in words: `released by a rule (ignore /data/*)`. */

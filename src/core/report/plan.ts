@@ -16,7 +16,7 @@ import { commitText } from "../messages/markdown.ts";
 import { readablePath } from "../object/pointer.ts";
 import { fitReport, renderReportItem, renderReportJson } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
-import { forgetCommitted, noteLook, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
+import { noteLook, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {
   readonly place: { readonly path: string; readonly cluster: string; readonly stack: string };
@@ -52,8 +52,6 @@ export type ReportDecision =
       readonly report: DriftReport;
       /** To keep until it is committed: nothing is lost when that fails. */
       readonly queue: ReportQueue;
-      /** When a look was made meanwhile: `forgetCommitted` of the queue after that look instead. */
-      readonly queueIfCommitted: ReportQueue;
     };
 
 /** Mermaid gives up at 500 arrows, and forges at 50,000 characters; people earlier. */
@@ -85,7 +83,6 @@ export function planReport(input: ReportInput): ReportDecision {
     message: messageOf(report),
     report,
     queue,
-    queueIfCommitted: forgetCommitted(queue, queue),
   };
 }
 
@@ -293,11 +290,10 @@ function compareOldest(a: ReportEntry, b: ReportEntry): number {
 }
 
 /** Where a stack's report lies in the ledger. */
-export function reportPaths(place: {
-  readonly path: string;
-  readonly cluster: string;
-  readonly stack: string;
-}): { readonly markdown: string; readonly json: string } {
+export function reportPaths(place: ReportInput["place"]): {
+  readonly markdown: string;
+  readonly json: string;
+} {
   const base = `${place.path}/${place.cluster}/${place.stack}`;
   return { markdown: `${base}.md`, json: `${base}.json` };
 }

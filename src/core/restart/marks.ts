@@ -7,7 +7,7 @@ import {
   type ManagerEntry,
   readManagerEntries,
 } from "../ownership/fields/manager-entry.ts";
-import type { FieldPath } from "../ownership/fields/path.ts";
+import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
 /** What a workload carries about one of its sources. */
@@ -109,10 +109,6 @@ function isOurs(
   return (
     owners.length === 0 || owners.some((owner) => names.some((name) => isOwnEntry(owner, name)))
   );
-}
-
-function fieldPath(names: readonly string[]): FieldPath {
-  return names.map((name) => ({ kind: "field", name }));
 }
 
 function textOf(value: Json): string {

@@ -1,6 +1,7 @@
+import { uniqueBy } from "../base/collections.ts";
 import { memoize } from "../base/memoize.ts";
 import { type Association, resolveCatalogue } from "../graph/associations/catalogue.ts";
-import { type Manifest } from "../manifest/manifest.ts";
+import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import { findFieldReferences } from "../references/field-references.ts";
 import { SOURCES_MAX, type UsedSource } from "./sources.ts";
@@ -21,7 +22,10 @@ export const findOperatorSources = memoize(
       .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
       .flatMap((entry) => findFieldReferences(manifest, entry))
       .filter(({ id }) => id.namespace === manifest.id.namespace);
-    return [...new Map(found.map(({ id }) => [objectKey(id), id])).values()]
+    return uniqueBy(
+      found.map(({ id }) => id),
+      objectKey,
+    )
       .slice(0, SOURCES_MAX)
       .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
   },

@@ -1,5 +1,6 @@
 import {
   type Fight,
+  type FightClock,
   type FightRules,
   isContested,
   isQuiet,
@@ -18,11 +19,6 @@ import type { RestartRules } from "./rules.ts";
  */
 export type RestartPace = ObjectFights;
 
-interface At {
-  readonly rules: FightRules;
-  readonly nowMs: number;
-}
-
 /** The rules of the buckets: the window is that of fights. */
 export function paceRules(
   { budget }: Pick<RestartRules, "budget">,
@@ -32,14 +28,22 @@ export function paceRules(
 }
 
 /** What is known after a look that found these sources changed. Those that were left alone for a window are forgotten. */
-export function noteChanged(pace: RestartPace, changed: readonly ObjectKey[], at: At): RestartPace {
+export function noteChanged(
+  pace: RestartPace,
+  changed: readonly ObjectKey[],
+  at: FightClock,
+): RestartPace {
   const seen = noteTaken(pace, changed.map(takingOf), at);
   const isOver = seen.whole === undefined || isQuiet(seen.whole, at);
   return isOver ? NO_FIGHTS : seen;
 }
 
 /** What is known after a restart for these sources. */
-export function noteRestart(pace: RestartPace, sources: readonly ObjectKey[], at: At): RestartPace {
+export function noteRestart(
+  pace: RestartPace,
+  sources: readonly ObjectKey[],
+  at: FightClock,
+): RestartPace {
   return noteReverts(pace, sources.map(takingOf), at);
 }
 
@@ -47,7 +51,7 @@ export function noteRestart(pace: RestartPace, sources: readonly ObjectKey[], at
 export function findPutOff(
   pace: RestartPace,
   changed: readonly ObjectKey[],
-  at: At,
+  at: FightClock,
 ): number | undefined {
   const { atMs } = chooseRevertTime(pace, changed.map(takingOf), at);
   return atMs === undefined || atMs <= at.nowMs ? undefined : atMs;
@@ -64,7 +68,7 @@ export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
 /** The sources for which a workload restarts more slowly now. */
 export function listSlowed(
   { paths, whole }: RestartPace,
-  { rules, nowMs }: At,
+  { rules, nowMs }: FightClock,
 ): readonly SlowedSource[] {
   const all = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
   return all.flatMap(([source, bucket]) => {

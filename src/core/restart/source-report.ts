@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import type { Lint, Manifest } from "../manifest/manifest.ts";
+import { type Lint, type Manifest, placeText } from "../manifest/manifest.ts";
 import { labelOf } from "../object/live-object.ts";
 import { objectKey } from "../object/object-id.ts";
 import { type RestartRules, restartChoice, templateOf } from "./rules.ts";
@@ -44,7 +44,7 @@ export function describeOtherAgents(
     const asked = isSource ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
     if (asked === undefined || asked === agent) return [];
     const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${asked}", but this agent is "${agent}", so it restarts no pods when the object changes`;
-    return [{ where: `${place.file}:${place.line}:${place.column}`, what }];
+    return [{ where: placeText(place), what }];
   });
 }
 
@@ -60,6 +60,6 @@ export function describeLeftOut(
     const leftOut = countLeftOut(body, template, restarts);
     if (leftOut === 0) return [];
     const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${leftOut} that it references do not restart pods`;
-    return [{ where: `${place.file}:${place.line}:${place.column}`, what }];
+    return [{ where: placeText(place), what }];
   });
 }

@@ -29,13 +29,7 @@ export interface SourceView {
   readonly leftOut: number;
 }
 
-export function listKey({
-  kind,
-  namespace,
-}: {
-  readonly kind: string;
-  readonly namespace: string;
-}): string {
+export function listKey({ kind, namespace }: Pick<ObjectId, "kind" | "namespace">): string {
   return `${kind}/${namespace}`;
 }
 

@@ -8,7 +8,7 @@ import {
   objectAt,
   textAt,
 } from "../object/json.ts";
-import { type Verdict, waiting } from "./verdict.ts";
+import { OK, type Verdict, waiting } from "./verdict.ts";
 
 /** The condition of that type in `status.conditions`, or `undefined`. */
 export function conditionOf(body: JsonObject, type: string): Json | undefined {
@@ -35,5 +35,19 @@ export const NO_STATUS: Verdict = waiting("NotReady", "it has no status yet");
 export function hasStatus(body: JsonObject): boolean {
   return Object.values(objectAt(body, "status") ?? {}).some(
     (value) => !isJsonList(value) || value.length > 0,
+  );
+}
+
+/** Waits, in the words of the condition, unless it is true. */
+export function awaitCondition(body: JsonObject, type: string): Verdict {
+  return conditionStatus(body, type) === "True"
+    ? OK
+    : waiting("NotReady", conditionText(body, type));
+}
+
+/** Each condition as `Type=Status`. */
+export function conditionsOf(body: JsonObject): readonly string[] {
+  return listAt(body, "status", "conditions").map(
+    (each) => `${textAt(each, "type")}=${textAt(each, "status")}`,
   );
 }

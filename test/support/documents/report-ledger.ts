@@ -4,7 +4,7 @@ import type { DriftStatus } from "../../../src/core/documents/status-document.ts
 import { canonicalText } from "../../../src/core/object/json.ts";
 import { parseReport } from "../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../src/core/report/plan.ts";
-import { EMPTY_QUEUE, type ReportQueue } from "../../../src/core/report/queue.ts";
+import { EMPTY_QUEUE, forgetCommitted, type ReportQueue } from "../../../src/core/report/queue.ts";
 import { graphOf } from "./report-builder.ts";
 import { driftStatus } from "./status-builder.ts";
 
@@ -47,7 +47,7 @@ export class Ledger {
   }
 
   #commit(decision: Extract<ReportDecision, { kind: "commit" }>, minute: number): void {
-    this.#queue = decision.queueIfCommitted;
+    this.#queue = forgetCommitted(decision.queue, decision.queue);
     this.#tip = parseReport(
       JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
     );

@@ -1,5 +1,5 @@
-import { isMap, isSeq } from "yaml";
-import { isJsonObject, type Json, valueAt } from "../../object/json.ts";
+import { isMap, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
+import { isJsonObject, valueAt } from "../../object/json.ts";
 import type { OpenDocument, OpenText } from "./document.ts";
 import { addItem, addMember, removeMember, removeOnlyInFlow, reorderItems } from "./members.ts";
 import { hasTag } from "./node-span.ts";
@@ -25,18 +25,8 @@ export function editText(open: OpenText, document: OpenDocument, change: TextCha
 
 /** The pieces of text that one change of one document replaces, or why there are none. */
 function findSplices(open: OpenText, document: OpenDocument, change: TextChange): Splices {
-  return splicesOf(traceNode(document.root, change.steps), { open, document, change });
-}
-
-interface Job {
-  readonly open: OpenText;
-  readonly document: OpenDocument;
-  readonly change: TextChange;
-}
-
-type Splices = readonly Splice[] | EditRefusal;
-
-function splicesOf(traced: Traced, job: Job): Splices {
+  const job = { open, document, change };
+  const traced = traceNode(document.root, change.steps);
   switch (traced.kind) {
     case "node":
       return changeNode(traced, job);
@@ -48,6 +38,14 @@ function splicesOf(traced: Traced, job: Job): Splices {
       return changeMerged(traced, job);
   }
 }
+
+interface Job {
+  readonly open: OpenText;
+  readonly document: OpenDocument;
+  readonly change: TextChange;
+}
+
+type Splices = readonly Splice[] | EditRefusal;
 
 function changeNode(held: Extract<Traced, { kind: "node" }>, job: Job): Splices {
   const { open, change } = job;
@@ -68,21 +66,17 @@ function changeNode(held: Extract<Traced, { kind: "node" }>, job: Job): Splices 
 /** Acts on the map or list that holds the place; one that becomes empty is written anew as `{}` or `[]`. */
 function changeParent(
   { open, document, change }: Job,
-  act: (parent: Parameters<typeof removeMember>[0], index: number) => readonly Splice[],
+  act: (parent: YAMLMap | YAMLSeq, index: number) => readonly Splice[],
 ): readonly Splice[] {
   const held = traceNode(document.root, change.steps.slice(0, -1));
   const { node } = held;
   if (held.kind !== "node" || !(isMap(node) || isSeq(node))) return [];
   if (change.kind === "remove" && node.items.length === 1) {
-    return removeOnlyInFlow(node, open) ?? replaceNode(held, emptyOf(node), open);
+    return removeOnlyInFlow(node, open) ?? replaceNode(held, isMap(node) ? {} : [], open);
   }
   const step = change.steps.at(-1) ?? "";
   const index = isMap(node) ? indexOfKey(node, step) : Number(step);
   return index >= 0 ? act(node, index) : [];
-}
-
-function emptyOf(node: Parameters<typeof removeMember>[0]): Json {
-  return isMap(node) ? {} : [];
 }
 
 /** The rest of the way is made new. */

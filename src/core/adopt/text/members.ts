@@ -3,18 +3,21 @@ import type { Json } from "../../object/json.ts";
 import type { OpenText } from "./document.ts";
 import {
   columnOfMembers,
+  endOf,
   itemEnd,
   itemStart,
   itemsOf,
   memberEnd,
   memberStart,
   membersOf,
+  type Span,
   spanOf,
+  startOf,
 } from "./node-span.ts";
 import {
   flowWishOf,
   isBlock,
-  type Quotes,
+  quotesIn,
   renderFlow,
   renderFlowMember,
   renderItem,
@@ -105,10 +108,11 @@ function addLines(
 function addInFlow(
   node: YAMLMap | YAMLSeq,
   put: { readonly end: number; readonly put: string; readonly column: number | undefined },
-  { text, style, ...open }: OpenText,
+  open: OpenText,
 ): readonly Splice[] {
+  const { text, style } = open;
   const { end, column } = put;
-  const { space } = flowWishOf({ text, style, ...open }, node);
+  const { space } = flowWishOf(open, node);
   if (column === undefined) return [{ start: end, end, text: `,${space}${put.put}` }];
   const line = style.eol + " ".repeat(column) + put.put;
   const rest = text.slice(end, lineEnd(text, end));
@@ -154,10 +158,6 @@ function tallValue(
   return renderTallFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
 }
 
-function quotesIn({ style }: OpenText): Quotes {
-  return style.isJson ? "double" : "none";
-}
-
 /** Takes a member of a map or an item of a list out, with its own lines and what follows in its last line. Others are left in it. */
 export function removeMember(
   node: YAMLMap | YAMLSeq,
@@ -172,10 +172,8 @@ export function removeMember(
     : removeLines(node, { index, start, end }, open.text);
 }
 
-interface Member {
+interface Member extends Span {
   readonly index: number;
-  readonly start: number;
-  readonly end: number;
 }
 
 function removeLines(
@@ -249,14 +247,6 @@ function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.Sour
   return written[index]?.before ?? [];
 }
 
-function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
-  return isMap(node) ? memberStart(node, index) : itemStart(node, index);
-}
-
-function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
-  return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
-}
-
 /** Puts the items of a list into another order, each with the comments above and behind it. @param order - Old indexes. */
 export function reorderItems(
   seq: YAMLSeq,
@@ -274,13 +264,8 @@ export function reorderItems(
   });
 }
 
-interface Range {
-  readonly start: number;
-  readonly end: number;
-}
-
 /** From the end of the line before to the end of the last own line. */
-function linesOf(text: string, spans: readonly Range[]): readonly Range[] {
+function linesOf(text: string, spans: readonly Span[]): readonly Span[] {
   let before = -1;
   return spans.map(({ start, end }) => {
     const from = before < 0 ? firstStart(text, start) : before;

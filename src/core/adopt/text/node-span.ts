@@ -79,14 +79,15 @@ export function spanOf(text: string, node: unknown): Span | undefined {
   if (start === end) return undefined;
   if (isBlockScalar(node)) return { start, end: beforeBreak(text, end) };
   if (!isBlockCollection(node)) return { start, end };
-  return { start, end: lastEnd(text, node) ?? end };
+  return { start, end: endOf(text, node, node.items.length - 1) ?? end };
 }
 
-/** Where a member or item ends that is the last of a block map or list. */
-function lastEnd(text: string, node: YAMLMap | YAMLSeq): number | undefined {
-  return isMap(node)
-    ? memberEnd(text, node, node.items.length - 1)
-    : itemEnd(text, node, node.items.length - 1);
+export function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberStart(node, index) : itemStart(node, index);
+}
+
+export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
 }
 
 /** Where the member of a map ends, without what follows in its line. */
@@ -125,11 +126,6 @@ export function itemStart(seq: YAMLSeq, index: number): number | undefined {
 
 /** The column in which the members of a block map or the dashes of a block list begin; 0 for anything else. */
 export function columnOfMembers(text: string, node: unknown): number {
-  const start = firstStart(node);
+  const start = isMap(node) || isSeq(node) ? startOf(node, 0) : undefined;
   return start === undefined ? 0 : columnOf(text, start);
-}
-
-function firstStart(node: unknown): number | undefined {
-  if (isMap(node)) return memberStart(node, 0);
-  return isSeq(node) ? itemStart(node, 0) : undefined;
 }

@@ -170,3 +170,7 @@ export function flowWishOf({ text, style }: OpenText, node: unknown): FlowWish {
   const isTight = /^[{[]\s*"(?:[^"\\]|\\.)*"[:,]\S/.test(written) || /^\[[^\s,]+,\S/.test(written);
   return { isJson, quotes: isJson ? "double" : "none", space: isTight ? "" : " " };
 }
+
+export function quotesIn({ style }: OpenText): Quotes {
+  return style.isJson ? "double" : "none";
+}

@@ -1,4 +1,4 @@
-import { isMap, isScalar, isSeq, Scalar } from "yaml";
+import { isScalar, isSeq, Scalar } from "yaml";
 import { isJsonList, type Json } from "../../object/json.ts";
 import type { OpenText } from "./document.ts";
 import {
@@ -16,6 +16,7 @@ import {
   isBlock,
   literalOf,
   type Quotes,
+  quotesIn,
   renderBlock,
   renderFlow,
   renderFlowMember,
@@ -115,10 +116,6 @@ function inlineText(node: unknown, value: Json, open: OpenText): string {
   });
 }
 
-function quotesIn({ style }: OpenText): Quotes {
-  return style.isJson ? "double" : "none";
-}
-
 function quotesOf(node: unknown): Quotes {
   if (!isScalar(node)) return "none";
   if (node.type === Scalar.QUOTE_DOUBLE) return "double";
@@ -172,6 +169,5 @@ function putLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonl
 
 /** Whether a map or list stands in lines of its own below its key or dash. */
 function isBelow({ node, span, lead }: OldNode, text: string): boolean {
-  const isCollection = isMap(node) || isSeq(node);
-  return isCollection && isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, lead);
+  return isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, lead);
 }

@@ -3,6 +3,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
+  type JsonObject,
   type Step,
   valueAt,
 } from "../../object/json.ts";
@@ -115,8 +116,8 @@ function diffValues(before: Json, after: Json, steps: readonly Step[]): readonly
 }
 
 function diffMaps(
-  before: { readonly [key: string]: Json },
-  after: { readonly [key: string]: Json },
+  before: JsonObject,
+  after: JsonObject,
   steps: readonly Step[],
 ): readonly TextChange[] {
   const changed = Object.entries(after).flatMap(([key, value]) => {

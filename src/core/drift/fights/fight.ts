@@ -7,6 +7,12 @@ export interface FightRules {
   readonly onBudget: "slow" | "stop";
 }
 
+/** What a fight is judged by. */
+export interface FightClock {
+  readonly rules: FightRules;
+  readonly nowMs: number;
+}
+
 /** A place that a revert takes back, and who took it. */
 export interface Taking {
   /** As in `Drift`; empty for an object that is gone. */
@@ -70,16 +76,13 @@ const PACE = [1 / 10, 1 / 5, 1 / 2] as const;
 /** Whether the budget is spent, and it was not quiet for a window since. */
 export function isContested(
   fight: Fight | undefined,
-  at: { readonly rules: FightRules; readonly nowMs: number },
+  at: FightClock,
 ): fight is Fight & { readonly slowed: number } {
   return fight?.slowed !== undefined && !isQuiet(fight, at);
 }
 
 /** Nobody has taken the place for a whole window. */
-export function isQuiet(
-  { isTaken, seenMs }: Fight,
-  { rules, nowMs }: { readonly rules: FightRules; readonly nowMs: number },
-): boolean {
+export function isQuiet({ isTaken, seenMs }: Fight, { rules, nowMs }: FightClock): boolean {
   return !isTaken && nowMs - seenMs >= rules.windowMs;
 }
 

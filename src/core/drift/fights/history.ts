@@ -1,6 +1,6 @@
 import {
   type Fight,
-  type FightRules,
+  type FightClock,
   fightPath,
   isQuiet,
   type ObjectFights,
@@ -13,16 +13,15 @@ const MANAGERS_MAX = 10;
 /** Places of one object that are counted each for itself; beyond them the object's own bucket holds. */
 const PATHS_MAX = 100;
 
-interface At {
-  readonly rules: FightRules;
-  readonly nowMs: number;
-}
-
 /**
  * What is known after a look that judged the object: which places are taken now. A place that was never taken back is no
  * fight yet. What did not change is the same object as before.
  */
-export function noteTaken(fights: ObjectFights, takings: readonly Taking[], at: At): ObjectFights {
+export function noteTaken(
+  fights: ObjectFights,
+  takings: readonly Taking[],
+  at: FightClock,
+): ObjectFights {
   const taken = new Map(takings.map((each) => [fightPath(each.path), each.managers] as const));
   const paths = new Map<string, Fight>();
   let isSame = true;
@@ -48,7 +47,7 @@ function notAhead(fight: Fight, nowMs: number): Fight {
 }
 
 /** @param managers Who holds the place; `undefined`: it is as Git says. */
-function seeFight(known: Fight, managers: readonly string[] | undefined, at: At): Fight {
+function seeFight(known: Fight, managers: readonly string[] | undefined, at: FightClock): Fight {
   const fight = notAhead(known, at.nowMs);
   if (managers === undefined) return fight.isTaken ? { ...fight, isTaken: false } : fight;
   return {
@@ -66,7 +65,7 @@ const WHOLE_BUDGET = { recentMs: [], slowed: undefined } as const;
 export function noteReverts(
   fights: ObjectFights,
   takings: readonly Taking[],
-  at: At,
+  at: FightClock,
 ): ObjectFights {
   if (takings.length === 0) return fights;
   const paths = new Map([...fights.paths].filter(([, fight]) => isKept(fight, at)));
@@ -88,11 +87,15 @@ export function noteReverts(
 }
 
 /** One edit that was taken back, and nothing after it, is no fight. */
-function isKept(fight: Fight, at: At): boolean {
+function isKept(fight: Fight, at: FightClock): boolean {
   return fight.count > 1 || !isQuiet(fight, at);
 }
 
-function countRevert(before: Fight | undefined, taking: Omit<Taking, "path">, at: At): Fight {
+function countRevert(
+  before: Fight | undefined,
+  taking: Omit<Taking, "path">,
+  at: FightClock,
+): Fight {
   const { nowMs } = at;
   const spent = spend(before, at);
   return {
@@ -109,7 +112,7 @@ function countRevert(before: Fight | undefined, taking: Omit<Taking, "path">, at
 }
 
 /** What is left of the budget: it is whole again after a quiet window. */
-function spend(before: Fight | undefined, at: At): Pick<Fight, "recentMs" | "slowed"> {
+function spend(before: Fight | undefined, at: FightClock): Pick<Fight, "recentMs" | "slowed"> {
   const { rules, nowMs } = at;
   const isOver = before === undefined || isQuiet(before, at);
   if (!isOver && before.slowed !== undefined) {

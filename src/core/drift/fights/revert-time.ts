@@ -1,6 +1,6 @@
 import {
   type Fight,
-  type FightRules,
+  type FightClock,
   fightPath,
   isContested,
   nextRevertMs,
@@ -26,7 +26,7 @@ export interface RevertTime {
 export function chooseRevertTime(
   fights: ObjectFights,
   takings: readonly Taking[],
-  at: { readonly rules: FightRules; readonly nowMs: number },
+  at: FightClock,
 ): RevertTime {
   const whole = timeOf(fights.whole, { ...at, rules: wholeRules(at.rules) });
   const places = takings.map((taking) => {
@@ -46,9 +46,6 @@ export function chooseRevertTime(
 }
 
 /** When a contested place is due; `undefined`: it is not contested. */
-function timeOf(
-  fight: Fight | undefined,
-  at: { readonly rules: FightRules; readonly nowMs: number },
-): number | undefined {
+function timeOf(fight: Fight | undefined, at: FightClock): number | undefined {
   return isContested(fight, at) ? nextRevertMs(fight, at.rules) : undefined;
 }

@@ -1,6 +1,6 @@
 import {
   type Fight,
-  type FightRules,
+  type FightClock,
   isContested,
   nextRevertMs,
   type ObjectFights,
@@ -33,9 +33,7 @@ export type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "agai
 /** Why places are not taken back any more, in words, by path; an empty path is all of the object. */
 export type LeftPlaces = ReadonlyMap<string, string>;
 
-interface At {
-  readonly rules: FightRules;
-  readonly nowMs: number;
+interface At extends FightClock {
   readonly left?: LeftPlaces;
 }
 
@@ -83,21 +81,15 @@ function listFight(seen: Seen, at: At): ListedFight {
   if (left !== undefined) return { ...told, ...OVER, state: "left", left };
   if (!isContested(fight, at)) return { ...told, ...OVER, state: calmState(fight) };
   const nextMs = Math.max(nextRevertMs(fight, at.rules), seen.wholeNextMs ?? 0);
+  const isPaused = isStopped(fight, at);
   return {
     ...told,
     isContested: true,
-    ...paceOf(fight, { nextMs, isStopped: isStopped(fight, at) }),
+    state: isPaused ? "stopped" : "contested",
+    isStopped: isPaused,
+    nextRevertMs: fight.isTaken && !isPaused ? nextMs : undefined,
     endsMs: fight.isTaken ? undefined : fight.seenMs + at.rules.windowMs,
   };
-}
-
-function paceOf(
-  { isTaken }: Fight,
-  pace: { readonly nextMs: number; readonly isStopped: boolean },
-): Pick<ListedFight, "state" | "isStopped" | "nextRevertMs"> {
-  if (pace.isStopped) return { state: "stopped", isStopped: true, nextRevertMs: undefined };
-  const nextRevertAtMs = isTaken ? pace.nextMs : undefined;
-  return { state: "contested", isStopped: false, nextRevertMs: nextRevertAtMs };
 }
 
 /** Of a place that is not contested. */

@@ -1,7 +1,13 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { suggestionText, suggestKey } from "../../base/spelling.ts";
 import type { Lint, ScopeOf } from "../../manifest/manifest.ts";
-import { kindKey, type ObjectId, objectKey, parseObjectId } from "../../object/object-id.ts";
+import {
+  kindKey,
+  type ObjectId,
+  objectKey,
+  parseKind,
+  parseObjectId,
+} from "../../object/object-id.ts";
 import { type Ends, type Gate, makeEdge, parseGate } from "../model/edge.ts";
 import { type AnnotatedEdges, type GraphObject, selfLint } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
@@ -67,11 +73,6 @@ function findMistypedKind(
   const named = objectKey({ ...target, ...parseKind(meant) });
   const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${named}?`;
   return [{ where, what }];
-}
-
-function parseKind(key: string): Pick<ObjectId, "kind" | "group"> {
-  const [kind = "", ...group] = key.split(".");
-  return { kind, group: group.join(".") };
 }
 
 const ORIGIN = `annotation:${CONTROL_KEYS.after}`;

@@ -3,7 +3,7 @@ import type { Lint } from "../../manifest/manifest.ts";
 import { objectAt, textAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem } from "../model/graph-object.ts";
+import type { GraphObject, ObjectProblem, SetEdges } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
@@ -13,12 +13,6 @@ const RULE_KEY = "kapp.k14s.io/change-rule";
 /** A rule makes an edge for each object of its group, so these edges are not linear in the objects. */
 const EDGES_MAX = 100_000;
 
-interface FoundRules {
-  readonly edges: readonly Edge[];
-  readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Lint[];
-}
-
 /**
  * The order of `kapp.k14s.io/change-group` and `change-rule`, each also with a suffix `.<any>`: an upsert before or
  * after upserting a group waits as by `lockstep.dev/after` without a suffix. Rules about deletes are checked and make
@@ -26,7 +20,7 @@ interface FoundRules {
  *
  * @see https://carvel.dev/kapp/docs/latest/apply-ordering/
  */
-export function findChangeRuleEdges(set: ObjectSet): FoundRules {
+export function findChangeRuleEdges(set: ObjectSet): SetEdges {
   const groups = findNotes(set, GROUP_KEY);
   const rules = findNotes(set, RULE_KEY);
   const membersOf = groupBy(groups.notes, ({ object, text }) => fillIn(text, object));

@@ -3,9 +3,8 @@ import type { Problem } from "../../base/problem.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem } from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
-import { crdsByKind } from "../model/object-set.ts";
+import type { GraphObject, ObjectProblem, SetEdges } from "../model/graph-object.ts";
+import { crdsByKind, type ObjectSet } from "../model/object-set.ts";
 import { annotationProblem, readAnnotation } from "./annotation.ts";
 
 const KEY = "argocd.argoproj.io/sync-wave";
@@ -16,11 +15,8 @@ const EDGES_MAX = 100_000;
 /** The wave of each object of the set; empty when no object names one. */
 export type Waves = ReadonlyMap<ObjectKey, number>;
 
-interface FoundWaves {
-  readonly edges: readonly Edge[];
+interface FoundWaves extends SetEdges {
   readonly waves: Waves;
-  readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Lint[];
 }
 
 /**

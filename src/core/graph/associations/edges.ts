@@ -1,3 +1,4 @@
+import { uniqueBy } from "../../base/collections.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Problem } from "../../base/problem.ts";
 import { type FieldValue, findFieldValues } from "../../object/field-values.ts";
@@ -8,7 +9,7 @@ import { acceptsTarget, findFieldReferences } from "../../references/field-refer
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject } from "../model/graph-object.ts";
 import type { ObjectSet } from "../model/object-set.ts";
-import { type Catalogue, type CatalogueEntry, type SelectorName } from "./catalogue.ts";
+import type { Catalogue, CatalogueEntry, SelectorName } from "./catalogue.ts";
 import { type Fault, type Reference, readReference } from "./reference.ts";
 
 /**
@@ -34,11 +35,14 @@ export function findAssociationEdges(
     return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), faults: [] };
   });
   const self = objectKey(object.id);
+  // Two associations may lead through the same misshapen field.
+  const faults = uniqueBy(
+    found.flatMap((each) => each.faults),
+    ({ path, what }) => `${path} ${what}`,
+  );
   return {
     edges: found.flatMap(({ edges }) => edges).filter(({ target }) => objectKey(target) !== self),
-    problems: distinct(found.flatMap(({ faults }) => faults)).map((fault) =>
-      problemOf(object, fault),
-    ),
+    problems: faults.map((fault) => problemOf(object, fault)),
   };
 }
 
@@ -181,11 +185,6 @@ function edgeTo({ object, entry }: Field, target: ObjectId): Edge {
     { dependent: object.id, target, gate, origin: `association:${entry.field}` },
     { informational, compare, unknownVersion, trust },
   );
-}
-
-/** Two associations may lead through the same misshapen field. */
-function distinct(faults: readonly Fault[]): readonly Fault[] {
-  return [...new Map(faults.map((fault) => [`${fault.path} ${fault.what}`, fault])).values()];
 }
 
 function problemOf(object: GraphObject, fault: Fault): Problem {

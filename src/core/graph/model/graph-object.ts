@@ -29,6 +29,13 @@ export interface AnnotatedEdges extends FoundEdges {
   readonly lints: readonly Lint[];
 }
 
+/** What a source of edges says about a whole set. */
+export interface SetEdges {
+  readonly edges: readonly Edge[];
+  readonly problems: readonly ObjectProblem[];
+  readonly lints: readonly Lint[];
+}
+
 /** An annotation by which an object comes after itself. */
 export function selfLint({ id, where }: GraphObject, key: string): Lint {
   const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;

@@ -24,6 +24,7 @@ export interface ObjectSet {
   readonly templates: PodTemplates;
 }
 
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 const NO_TEMPLATES: PodTemplates = new Map();
 
 export function indexObjects(
@@ -39,7 +40,7 @@ export function indexObjects(
     .toSorted((a, b) => (a.key < b.key ? -1 : 1));
   const sorted = keyed.map(({ object }) => object);
   const byKind = groupBy(sorted, ({ id }) => kindKey(id));
-  const scopes = scopesIn(byKind, { isPartial });
+  const scopes = scopesIn(byKind, isPartial);
   return {
     objects: sorted,
     byKey: new Map(keyed.map(({ key, object }) => [key, object])),
@@ -69,7 +70,7 @@ function labelsOf(object: GraphObject): JsonObject | undefined {
 
 function scopesIn(
   byKind: ReadonlyMap<string, readonly GraphObject[]>,
-  { isPartial }: { readonly isPartial: boolean },
+  isPartial: boolean,
 ): ReadonlyMap<string, "namespaced" | "cluster"> {
   const scopes = new Map<string, "namespaced" | "cluster">();
   for (const [kind, [first]] of byKind) {
@@ -77,31 +78,22 @@ function scopesIn(
     if (first === undefined || (isPartial && first.id.group.includes("."))) continue;
     scopes.set(kind, first.id.namespace === "" ? "cluster" : "namespaced");
   }
-  for (const [kind, scope] of definedScopes(byKind)) scopes.set(kind, scope);
+  // What the CRDs of the set say.
+  for (const { body } of byKind.get(CRD) ?? []) {
+    scopes.set(
+      definedKind(body),
+      textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced",
+    );
+  }
   return scopes;
 }
 
-/** What the CRDs of the set say. */
-function definedScopes(
-  byKind: ReadonlyMap<string, readonly GraphObject[]>,
-): readonly (readonly [string, "namespaced" | "cluster"])[] {
-  const definitions = byKind.get("CustomResourceDefinition.apiextensions.k8s.io") ?? [];
-  return definitions.map(({ body }) => {
-    const group = textAt(body, "spec", "group") ?? "";
-    const kind = textAt(body, "spec", "names", "kind") ?? "";
-    const isCluster = textAt(body, "spec", "scope") === "Cluster";
-    return [kindKey({ group, kind }), isCluster ? "cluster" : "namespaced"];
-  });
+/** The CRDs in the set, by the kind that they define. */
+export function crdsByKind({ byKind }: ObjectSet): ReadonlyMap<string, ObjectId> {
+  return new Map(byKind.get(CRD)?.map(({ id, body }) => [definedKind(body), id]));
 }
 
-/** The CRDs in the set, by the kind that they define. */
-export function crdsByKind(set: ObjectSet): ReadonlyMap<string, ObjectId> {
-  const crds = set.byKind.get("CustomResourceDefinition.apiextensions.k8s.io") ?? [];
-  return new Map(
-    crds.map(({ id, body }) => {
-      const group = textAt(body, "spec", "group") ?? "";
-      const kind = textAt(body, "spec", "names", "kind") ?? "";
-      return [kindKey({ group, kind }), id];
-    }),
-  );
+function definedKind(crd: JsonObject): string {
+  const group = textAt(crd, "spec", "group") ?? "";
+  return kindKey({ group, kind: textAt(crd, "spec", "names", "kind") ?? "" });
 }

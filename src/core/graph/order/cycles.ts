@@ -1,14 +1,8 @@
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { Cycle, Edge } from "../model/edge.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
+import type { Cycle, Edge, Ends } from "../model/edge.ts";
 
 /** Cycles that are named for one knot of objects. */
 const CYCLES_MAX = 10;
-
-/** "The dependent waits for the target." */
-interface Link {
-  readonly dependent: ObjectId;
-  readonly target: ObjectId;
-}
 
 /**
  * Cycles in a set of objects each of which waits for itself by some way. Each cycle is a shortest one through its
@@ -17,7 +11,7 @@ interface Link {
  * @param members Keys of the knot, sorted.
  * @param linksOf The links of a member, sorted by target.
  */
-export function findCycles<L extends Link>(
+export function findCycles<L extends Ends>(
   members: readonly ObjectKey[],
   linksOf: (member: ObjectKey) => readonly L[],
 ): readonly (readonly L[])[] {
@@ -36,7 +30,7 @@ export function findCycles<L extends Link>(
 }
 
 /** The links of a shortest way from `start` back to it, breadth first. */
-function shortestCycle<L extends Link>(
+function shortestCycle<L extends Ends>(
   start: ObjectKey,
   linksOf: (member: ObjectKey) => readonly L[],
 ): readonly L[] {
@@ -55,7 +49,7 @@ function shortestCycle<L extends Link>(
   return [];
 }
 
-function pathBack<L extends Link>(
+function pathBack<L extends Ends>(
   start: ObjectKey,
   arrivals: ReadonlyMap<ObjectKey, L>,
 ): readonly L[] {
@@ -69,7 +63,7 @@ function pathBack<L extends Link>(
   return backwards.toReversed();
 }
 
-function turned<L extends Link>(links: readonly L[]): readonly L[] {
+function turned<L extends Ends>(links: readonly L[]): readonly L[] {
   const keys = links.map(({ dependent }) => objectKey(dependent));
   const first = keys.reduce((best, key, index) => (key < (keys[best] ?? key) ? index : best), 0);
   return [...links.slice(first), ...links.slice(0, first)];
@@ -95,7 +89,7 @@ export function nameCycles(
 const SPELLED_MAX = 12;
 
 /** A cycle for people: `A → B (…) → A (…)`, with what there is to say of each link. */
-export function spellCycle<L extends Link>(
+export function spellCycle<L extends Ends>(
   links: readonly L[],
   describe: (link: L) => string,
 ): string {

@@ -32,11 +32,7 @@ export function diffJson(
   return diffAt({ path: [], before, after }, shape);
 }
 
-interface Pair {
-  readonly path: FieldPath;
-  readonly before: Json | undefined;
-  readonly after: Json | undefined;
-}
+type Pair = Omit<Difference, "kind">;
 
 function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[] {
   const { before, after } = pair;

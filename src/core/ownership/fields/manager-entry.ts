@@ -80,3 +80,9 @@ function readEntry(raw: Json): ManagerEntry | undefined {
 export function isOwnEntry(entry: ManagerEntry, manager: string): boolean {
   return entry.manager === manager && entry.operation === "Apply" && entry.subresource === "";
 }
+
+/** The server's identity of an entry; an Apply entry is the same at every version. */
+export function identityOf(entry: ManagerEntry): string {
+  const version = entry.operation === "Update" ? entry.apiVersion : "";
+  return JSON.stringify([entry.manager, entry.operation, entry.subresource, version]);
+}

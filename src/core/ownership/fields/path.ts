@@ -17,6 +17,11 @@ export type PathElement =
 /** A path from the object's root. */
 export type FieldPath = readonly PathElement[];
 
+/** A path through fields only, such as `metadata`, `labels` and a key. */
+export function fieldPath(names: readonly string[]): FieldPath {
+  return names.map((name) => ({ kind: "field", name }));
+}
+
 /** What one FieldsV1 key says. `unknown`: a prefix of a later server; it is passed over with what is below it. */
 export type ReadElement =
   /** With its canonical text (`elementText`). */

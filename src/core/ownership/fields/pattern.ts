@@ -16,7 +16,7 @@ export function matchesPattern(pattern: string, pathText: string): boolean {
   );
 }
 
-function isPlaceOrBelow(place: string, pathText: string): boolean {
+export function isPlaceOrBelow(place: string, pathText: string): boolean {
   if (!pathText.startsWith(place)) return false;
   return pathText.length === place.length || pathText[place.length] === "/";
 }

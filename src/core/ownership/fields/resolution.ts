@@ -8,9 +8,7 @@ import {
 } from "../../object/json.ts";
 import type { FieldPath, PathElement } from "./path.ts";
 
-export type Resolved =
-  | { readonly kind: "found"; readonly value: Json }
-  | { readonly kind: "missing" };
+type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly kind: "missing" };
 
 /**
  * The value of a path in a body: through keyed lists by their keys, set lists by value. A key that an item leaves out

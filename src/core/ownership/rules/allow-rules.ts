@@ -5,7 +5,7 @@ import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { hasPath } from "../fields/field-set.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
-import { type FieldPath, formatPath } from "../fields/path.ts";
+import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 import { explainAddition, type ManagedObject } from "./controller-fields.ts";
 import {
@@ -158,10 +158,7 @@ function coversPlace(rule: AllowRule, where: Place): boolean {
 }
 
 function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
-  return hasPath(
-    fields,
-    ["metadata", "annotations", key].map((name) => ({ kind: "field", name })),
-  );
+  return hasPath(fields, fieldPath(["metadata", "annotations", key]));
 }
 
 /**

@@ -13,7 +13,7 @@ import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { nodeAt } from "../fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.ts";
-import { type FieldPath, formatPath } from "../fields/path.ts";
+import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 import { resolvePath, setsPath } from "../fields/resolution.ts";
 import { isAttributable, isDeployTool } from "./field-managers.ts";
@@ -25,11 +25,8 @@ export interface ManagedObject {
 }
 
 const DATA_FIELDS = ["data", "binaryData"];
-const STATUS: FieldPath = [{ kind: "field", name: "status" }];
-const FINALIZERS: FieldPath = [
-  { kind: "field", name: "metadata" },
-  { kind: "field", name: "finalizers" },
-];
+const STATUS = fieldPath(["status"]);
+const FINALIZERS = fieldPath(["metadata", "finalizers"]);
 
 /** Why a program may keep a field that Git does not set although no rule names it, or `undefined` if it may not. */
 export function explainAddition(

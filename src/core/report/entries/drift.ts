@@ -4,7 +4,7 @@ import { compareText } from "../../base/text.ts";
 import { redactValue, showPath } from "../../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../../documents/status-document.ts";
 import type { Drift, DriftAction, LeavingMode } from "../../drift/drift.ts";
-import type { FightRules, ObjectFights } from "../../drift/fights/fight.ts";
+import type { FightClock, ObjectFights } from "../../drift/fights/fight.ts";
 import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
 import { objectKey } from "../../object/object-id.ts";
 
@@ -40,9 +40,7 @@ const FIGHTS_MAX = 100;
 /** What may be shown of the fights of a stack, by object key: contested ones first, then the newest. */
 export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
-  at: {
-    readonly rules: FightRules;
-    readonly nowMs: number;
+  at: FightClock & {
     /** What nobody takes back any more, by object key. */
     readonly left: ReadonlyMap<string, LeftPlaces>;
     /** Epoch milliseconds as RFC 3339. */
@@ -50,7 +48,12 @@ export function describeFights(
   },
 ): readonly FightStatus[] {
   return [...fights]
-    .flatMap(([id, each]) => listFight(id, each, at).map((row) => ({ id, row })))
+    .flatMap(([id, each]) =>
+      listFights(each, { ...at, left: at.left.get(id) ?? NOTHING_LEFT }).map((row) => ({
+        id,
+        row,
+      })),
+    )
     .toSorted(
       (a, b) =>
         Number(b.row.isContested) - Number(a.row.isContested) ||
@@ -60,15 +63,6 @@ export function describeFights(
     )
     .slice(0, FIGHTS_MAX)
     .map(({ id, row }) => describeFight(id, row, at.timeText));
-}
-
-function listFight(
-  id: string,
-  fights: ObjectFights,
-  at: Pick<Parameters<typeof describeFights>[1], "rules" | "nowMs" | "left">,
-): readonly ListedFight[] {
-  const left = at.left.get(id);
-  return listFights(fights, { ...at, left: left ?? NOTHING_LEFT });
 }
 
 const NOTHING_LEFT: LeftPlaces = new Map();

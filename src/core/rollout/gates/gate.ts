@@ -41,7 +41,7 @@ export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
     case "rolled-out":
       return rolledOutGate(edge, target, paths);
     case "range":
-      return rangeGate({ edge, target, range: gate.range }, paths);
+      return rangeGate(end, gate.range, paths);
   }
 }
 
@@ -81,7 +81,8 @@ function assessExists(target: Party): Verdict {
 
 /** Every running version, that of the live spec, and that of an intent sent in this pass must lie in the range. */
 function rangeGate(
-  { edge, target, range }: { readonly edge: Edge; readonly target: Party; readonly range: string },
+  { edge, party: target }: EdgeEnd,
+  range: string,
   paths: VersionPaths,
 ): GateFinding {
   const want = range;

@@ -23,7 +23,7 @@ import {
 import { rolledOutGate } from "./gate.ts";
 import { assessPresence } from "./presence.ts";
 import type { SkewWrite } from "./skew-write.ts";
-import { type Bound, floorOf, knownVersions } from "./version-bounds.ts";
+import { floorOf, knownVersions } from "./version-bounds.ts";
 import { type Direction, findDirection } from "./version-direction.ts";
 import { wantedVersion } from "./wanted-version.ts";
 
@@ -51,7 +51,7 @@ export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths)
   if (refusal !== undefined) return refusedGate(edge, party, refusal);
   if (party.isDone === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
-  if (edge.external !== "") return checkOutside(end, { written, direction });
+  if (edge.external !== "") return checkOutside(end, written, direction);
   if (written === undefined) return rolledOutGate(edge, party, paths);
   const upward = { write, end, paths, written, direction };
   return isChange ? checkChange(upward) : checkRise(upward);
@@ -77,9 +77,9 @@ function findRefusal(
 /** (U) for a target outside the cluster. It has no change of ours that (R) could wait for. */
 function checkOutside(
   end: EdgeEnd,
-  seen: { readonly written: Version | undefined; readonly direction: Direction },
+  written: Version | undefined,
+  direction: Direction,
 ): GateFinding {
-  const { written, direction } = seen;
   if (direction === "lowers") return OPEN;
   return checkExternal(end, {
     want: written?.text,
@@ -110,7 +110,8 @@ function checkChange(upward: Upward): GateFinding {
 }
 
 /** (U) A write that raises the dependent's highest version. */
-function checkRise({ end, paths, written, direction }: Upward): GateFinding {
+function checkRise(upward: Upward): GateFinding {
+  const { end, paths, written, direction } = upward;
   const { edge, party } = end;
   const want = written.text;
   if (direction !== "raises") return OPEN;
@@ -119,75 +120,58 @@ function checkRise({ end, paths, written, direction }: Upward): GateFinding {
   const floor = floorOf(party, { paths, trust: edge.trust });
   switch (floor.kind) {
     case "version":
-      if (!mayExceed(written, floor.version, edge.compare)) {
-        return observedGate(end, { want, paths });
-      }
+      if (!mayExceed(written, floor.version, edge.compare)) return observedGate(upward);
       return compareVersions(written, floor.version, edge.compare) > 0
-        ? behindGate(end, { written, floor: floor.version, paths })
-        : unknownFloorGate(end, {
-            written,
-            floor: { kind: "unknown", detail: explainBareMajor(written, floor.version) },
-            paths,
-          });
+        ? behindGate(upward, floor.version)
+        : unknownFloorGate(upward, explainBareMajor(written, floor.version));
     case "lowest":
     case "highest":
       return shutGate(edge, party, { reason: "RollingOut", want, have: "applied just now" });
     case "unknown":
-      return unknownFloorGate(end, { written, floor, paths });
+      return unknownFloorGate(upward, floor.detail);
   }
 }
 
 /** A status of an older generation says what ran then: meanwhile somebody may have taken the target back and forth. */
-function observedGate(
-  { edge, party }: EdgeEnd,
-  { want, paths }: { readonly want: string; readonly paths: VersionPaths },
-): GateFinding {
+function observedGate({ end, written, paths }: Upward): GateFinding {
+  const { edge, party } = end;
   const { reading } = party;
   if (reading === undefined || !readVersions(reading, { paths, trust: edge.trust }).isOutdated) {
     return OPEN;
   }
   return shutGate(edge, party, {
     reason: "NotObserved",
-    want,
+    want: written.text,
     have: notObservedText(reading.object),
   });
 }
 
 /** What is known to be too low is said even where other parts of the target are silent: only silence can be allowed. */
-function unknownFloorGate(
-  { edge, party }: EdgeEnd,
-  seen: {
-    readonly written: Version;
-    readonly floor: Extract<Bound, { readonly kind: "unknown" }>;
-    readonly paths: VersionPaths;
-  },
-): GateFinding {
-  const want = seen.written.text;
-  const known = knownVersions(party, { paths: seen.paths, trust: edge.trust });
-  const low = known.find((each) => compareVersions(each, seen.written, edge.compare) < 0);
+function unknownFloorGate({ end, written, paths }: Upward, detail: string): GateFinding {
+  const { edge, party } = end;
+  const want = written.text;
+  const known = knownVersions(party, { paths, trust: edge.trust });
+  const low = known.find((each) => compareVersions(each, written, edge.compare) < 0);
   return low === undefined
-    ? unknownVersionGate(edge, party, { want, detail: seen.floor.detail })
+    ? unknownVersionGate(edge, party, { want, detail })
     : shutGate(edge, party, { reason: "VersionBehind", want, have: low.text });
 }
 
-function behindGate(
-  { edge, party }: EdgeEnd,
-  seen: { readonly written: Version; readonly floor: Version; readonly paths: VersionPaths },
-): GateFinding {
-  const want = seen.written.text;
-  const versions =
-    party.reading && readVersions(party.reading, { paths: seen.paths, trust: edge.trust });
+function behindGate({ end, written, paths }: Upward, floor: Version): GateFinding {
+  const { edge, party } = end;
+  const want = written.text;
+  const versions = party.reading && readVersions(party.reading, { paths, trust: edge.trust });
   const isStatusOnly =
     versions?.statusBehindPods === true &&
     !versions.seesPods &&
-    versions.running.includes(seen.floor.text);
+    versions.running.includes(floor.text);
   return isStatusOnly
     ? shutGate(edge, party, {
         reason: "StatusBehindPods",
         want,
-        have: `status reports ${seen.floor.text}, but its pods run a newer version`,
+        have: `status reports ${floor.text}, but its pods run a newer version`,
       })
-    : shutGate(edge, party, { reason: "VersionBehind", want, have: seen.floor.text });
+    : shutGate(edge, party, { reason: "VersionBehind", want, have: floor.text });
 }
 
 /** (R) The target's own change must be rolled out. */

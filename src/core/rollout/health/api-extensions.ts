@@ -1,6 +1,6 @@
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionOf, conditionStatus, conditionText } from "../status.ts";
+import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 
 /**
@@ -26,13 +26,7 @@ export function assessCrd({ object }: RolloutReading): Verdict {
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
 export function assessApiService(reading: RolloutReading): Verdict {
-  const { object } = reading;
-  return firstShut([
-    conditionStatus(object, "Available") === "True"
-      ? OK
-      : waiting("NotReady", conditionText(object, "Available")),
-    assessInjection(reading),
-  ]);
+  return firstShut([awaitCondition(reading.object, "Available"), assessInjection(reading)]);
 }
 
 /**

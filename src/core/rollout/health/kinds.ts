@@ -2,8 +2,8 @@ import type { JsonObject } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionOf, conditionStatus, conditionText } from "../status.ts";
-import { OK, type Verdict, waiting } from "../verdict.ts";
+import { awaitCondition, conditionOf } from "../status.ts";
+import { OK, type Verdict } from "../verdict.ts";
 import { assessApiService, assessCrd, assessInjection } from "./api-extensions.ts";
 import {
   assessAutoscaler,
@@ -63,6 +63,5 @@ function isThere(): Verdict {
 /** Other built-in kinds: the condition Ready, else Available, must be true if it is there. */
 function assessByConditions({ object }: RolloutReading): Verdict {
   const type = ["Ready", "Available"].find((each) => conditionOf(object, each) !== undefined);
-  if (type === undefined || conditionStatus(object, type) === "True") return OK;
-  return waiting("NotReady", conditionText(object, type));
+  return type === undefined ? OK : awaitCondition(object, type);
 }

@@ -1,6 +1,6 @@
 import { isJsonList, type JsonObject, listAt, parseJson, textAt } from "../../object/json.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionOf, conditionStatus, conditionText } from "../status.ts";
+import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /**
@@ -46,9 +46,7 @@ export function assessAutoscaler(reading: RolloutReading): Verdict {
   if (textAt(active, "status") === "False" && HOPELESS.has(textAt(active, "reason"))) {
     return failed(conditionText(object, "ScalingActive"));
   }
-  return conditionStatus(object, "AbleToScale") === "True"
-    ? OK
-    : waiting("NotReady", conditionText(object, "AbleToScale"));
+  return awaitCondition(object, "AbleToScale");
 }
 
 /**

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionStatus, conditionText } from "../status.ts";
+import { awaitCondition, conditionStatus, conditionText } from "../status.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /** @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
@@ -18,7 +18,7 @@ export function assessPod({ object }: RolloutReading): Verdict {
     case "Succeeded":
       return OK;
     case "Failed":
-      return isOfJob({ object })
+      return isOfJob(object)
         ? OK
         : failed(`phase Failed: ${textAt(object, "status", "reason") ?? "no reason given"}`);
     case "Running":
@@ -39,12 +39,10 @@ export function assessPod({ object }: RolloutReading): Verdict {
 function assessRunning(body: JsonObject): Verdict {
   const resize = RESIZES.find((type) => conditionStatus(body, type) === "True");
   if (resize !== undefined) return waiting("RollingOut", conditionText(body, resize));
-  return conditionStatus(body, "Ready") === "True"
-    ? OK
-    : waiting("NotReady", conditionText(body, "Ready"));
+  return awaitCondition(body, "Ready");
 }
 
-function isOfJob({ object }: Pick<RolloutReading, "object">): boolean {
+function isOfJob(object: JsonObject): boolean {
   return listAt(object, "metadata", "ownerReferences").some(
     (each) => textAt(each, "kind") === "Job",
   );

@@ -1,17 +1,10 @@
 import { describeProgress } from "../../expression/description.ts";
-import {
-  canonicalText,
-  type Json,
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../object/json.ts";
+import { canonicalText, objectAt, valueAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
+import { conditionsOf } from "../status.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import { findStateFields } from "./conventions/fields.ts";
 
@@ -64,10 +57,4 @@ export function assessProgress(reading: RolloutReading, options: VersionOptions)
       old.filter((pod) => isTerminating(pod)).length,
     ],
   });
-}
-
-function conditionsOf(body: JsonObject): readonly string[] {
-  return listAt(body, "status", "conditions").map(
-    (each: Json) => `${textAt(each, "type")}=${textAt(each, "status")}`,
-  );
 }

@@ -28,8 +28,8 @@ export function findStallCause(reading: RolloutReading): StallCause | undefined 
   if (workloadFamilyOf(reading.object) === undefined) return undefined;
   const pods = findPodRevisions(reading).updated;
   return (
-    firstCause(pods, stuckContainerOf) ??
-    firstCause(pods, schedulingFailureOf) ??
+    pods.flatMap((pod) => stuckContainerOf(pod) ?? [])[0] ??
+    pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])[0] ??
     creationFailureOf(presentReplicaSet(reading)) ??
     creationFailureOf(reading.object)
   );
@@ -38,13 +38,6 @@ export function findStallCause(reading: RolloutReading): StallCause | undefined 
 /** Whether the cause is worth failing at once, without waiting for the deadline. */
 export function isFailFast(cause: StallCause): boolean {
   return STUCK_CONTAINER.has(cause.reason);
-}
-
-function firstCause(
-  pods: readonly JsonObject[],
-  causeOf: (pod: JsonObject) => StallCause | undefined,
-): StallCause | undefined {
-  return pods.flatMap((pod) => causeOf(pod) ?? [])[0];
 }
 
 function stuckContainerOf(pod: JsonObject): StallCause | undefined {

@@ -1,7 +1,14 @@
+import { countText } from "../../base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionOf, conditionStatus, conditionText, statusCount } from "../status.ts";
+import {
+  awaitCondition,
+  conditionOf,
+  conditionStatus,
+  conditionText,
+  statusCount,
+} from "../status.ts";
 import { failed, firstShut, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
 import { withStrategy } from "./update-strategy.ts";
 
@@ -17,21 +24,16 @@ const NO_DEADLINE = 2_147_483_647;
 export function assessDeployment(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = numberAt(object, "spec", "replicas") ?? 1;
+  const count = countAssessor(object, want);
   return firstShut([
     assessPause(object),
     assessDeadline(object),
     assessRevisions(reading, want),
-    assessCount({ have: statusCount(object, "replicas"), want, word: "created" }, "RollingOut"),
-    assessCount(
-      { have: statusCount(object, "updatedReplicas"), want, word: "updated" },
-      "RollingOut",
-    ),
+    count("replicas", "created", "RollingOut"),
+    count("updatedReplicas", "updated", "RollingOut"),
     assessExtra(object, want),
-    assessCount(
-      { have: statusCount(object, "availableReplicas"), want, word: "available" },
-      "NotReady",
-    ),
-    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
+    count("availableReplicas", "available", "NotReady"),
+    count("readyReplicas", "ready", "NotReady"),
     assessConditions(object),
   ]);
 }
@@ -60,9 +62,7 @@ function assessConditions(body: JsonObject): Verdict {
     (conditionStatus(body, "Progressing") === "True" &&
       textAt(conditionOf(body, "Progressing"), "reason") === "NewReplicaSetAvailable");
   if (!isProgressKnown) return waiting("RollingOut", conditionText(body, "Progressing"));
-  return conditionStatus(body, "Available") === "True"
-    ? OK
-    : waiting("NotReady", conditionText(body, "Available"));
+  return awaitCondition(body, "Available");
 }
 
 /**
@@ -74,27 +74,17 @@ function assessConditions(body: JsonObject): Verdict {
 export function assessStatefulSet(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = numberAt(object, "spec", "replicas") ?? 1;
+  const count = countAssessor(object, want);
   return firstShut([
     textAt(object, "status", "updateRevision") === undefined
       ? waiting("NotObserved", "its status has no update revision")
       : OK,
     withStrategy(object, assessRevisions(reading, want)),
-    assessCount({ have: statusCount(object, "replicas"), want, word: "created" }, "RollingOut"),
-    withStrategy(
-      object,
-      assessCount(
-        { have: statusCount(object, "updatedReplicas"), want, word: "updated" },
-        "RollingOut",
-      ),
-    ),
-    (statusCount(object, "replicas") ?? 0) > want
-      ? waiting("RollingOut", `${statusCount(object, "replicas")} pods, ${want} wanted`)
-      : OK,
-    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
-    assessCount(
-      { have: statusCount(object, "availableReplicas"), want, word: "available" },
-      "NotReady",
-    ),
+    count("replicas", "created", "RollingOut"),
+    withStrategy(object, count("updatedReplicas", "updated", "RollingOut")),
+    assessSurplus(object, want),
+    count("readyReplicas", "ready", "NotReady"),
+    count("availableReplicas", "available", "NotReady"),
   ]);
 }
 
@@ -108,24 +98,13 @@ export function assessDaemonSet(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = statusCount(object, "desiredNumberScheduled");
   if (want === undefined) return waiting("NotObserved", "its status has no node count yet");
+  const count = countAssessor(object, want);
   return firstShut([
-    assessCount(
-      { have: statusCount(object, "currentNumberScheduled"), want, word: "created" },
-      "RollingOut",
-    ),
+    count("currentNumberScheduled", "created", "RollingOut"),
     withStrategy(object, assessRevisions(reading, want)),
-    withStrategy(
-      object,
-      assessCount(
-        { have: statusCount(object, "updatedNumberScheduled"), want, word: "updated" },
-        "RollingOut",
-      ),
-    ),
-    assessCount(
-      { have: statusCount(object, "numberAvailable"), want, word: "available" },
-      "NotReady",
-    ),
-    assessCount({ have: statusCount(object, "numberReady"), want, word: "ready" }, "NotReady"),
+    withStrategy(object, count("updatedNumberScheduled", "updated", "RollingOut")),
+    count("numberAvailable", "available", "NotReady"),
+    count("numberReady", "ready", "NotReady"),
   ]);
 }
 
@@ -138,32 +117,32 @@ export function assessDaemonSet(reading: RolloutReading): Verdict {
 export function assessReplicaSet(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = numberAt(object, "spec", "replicas") ?? 1;
+  const count = countAssessor(object, want);
   return firstShut([
     conditionStatus(object, "ReplicaFailure") === "True"
       ? waiting("NotReady", conditionText(object, "ReplicaFailure"))
       : OK,
-    assessCount(
-      { have: statusCount(object, "fullyLabeledReplicas"), want, word: "labelled" },
-      "RollingOut",
-    ),
-    assessCount(
-      { have: statusCount(object, "availableReplicas"), want, word: "available" },
-      "NotReady",
-    ),
-    assessCount({ have: statusCount(object, "readyReplicas"), want, word: "ready" }, "NotReady"),
-    (statusCount(object, "replicas") ?? 0) > want
-      ? waiting("RollingOut", `${statusCount(object, "replicas")} pods, ${want} wanted`)
-      : OK,
+    count("fullyLabeledReplicas", "labelled", "RollingOut"),
+    count("availableReplicas", "available", "NotReady"),
+    count("readyReplicas", "ready", "NotReady"),
+    assessSurplus(object, want),
   ]);
 }
 
 /** Waits while a count of the status is below the wanted one: `2 of 3 pods ready`. An absent count is zero. */
-function assessCount(
-  count: { readonly have: number | undefined; readonly want: number; readonly word: string },
-  reason: ReasonCode,
-): Verdict {
-  const have = count.have ?? 0;
-  return have >= count.want ? OK : waiting(reason, `${have} of ${count.want} pods ${count.word}`);
+function countAssessor(
+  body: JsonObject,
+  want: number,
+): (field: string, word: string, reason: ReasonCode) => Verdict {
+  return (field, word, reason) => {
+    const have = statusCount(body, field) ?? 0;
+    return have >= want ? OK : waiting(reason, `${have} of ${want} pods ${word}`);
+  };
+}
+
+function assessSurplus(body: JsonObject, want: number): Verdict {
+  const have = statusCount(body, "replicas");
+  return (have ?? 0) > want ? waiting("RollingOut", `${have} pods, ${want} wanted`) : OK;
 }
 
 /**
@@ -176,10 +155,6 @@ function assessRevisions(reading: RolloutReading, want: number): Verdict {
   const updated = `${Math.min(updatedToStay, want)} of ${want} pods updated`;
   return waiting(
     "RollingOut",
-    old.length === 0 ? updated : `${updated}, ${oldPodsText(old.length)}`,
+    old.length === 0 ? updated : `${updated}, ${countText(old.length, "old pod")} remaining`,
   );
-}
-
-function oldPodsText(count: number): string {
-  return `${count} old ${count === 1 ? "pod" : "pods"} remaining`;
 }

@@ -57,14 +57,10 @@ export function readVersions(reading: RolloutReading, options: VersionOptions): 
 
 /** Every edge to an object asks again. */
 const readOnce = memoize((reading: RolloutReading, paths: VersionPaths, trust: Edge["trust"]) =>
-  readAll(reading, { paths, trust }),
+  workloadFamilyOf(reading.object) === undefined
+    ? readFromStatus(reading, { paths, trust })
+    : readFromPods(reading, { paths, trust }),
 );
-
-function readAll(reading: RolloutReading, options: VersionOptions): VersionReading {
-  return workloadFamilyOf(reading.object) === undefined
-    ? readFromStatus(reading, options)
-    : readFromPods(reading, options);
-}
 
 function readFromPods(reading: RolloutReading, options: VersionOptions): VersionReading {
   const { object } = reading;

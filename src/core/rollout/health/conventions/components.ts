@@ -5,7 +5,6 @@ import {
   type Json,
   type JsonObject,
   numberAt,
-  objectAt,
   type Step,
 } from "../../../object/json.ts";
 import { readPartCounts } from "./counts.ts";
@@ -25,16 +24,18 @@ interface Component {
   readonly steps: readonly Step[];
 }
 
-export function readComponentCounts(object: JsonObject): readonly Sign[] {
-  return findGroups(object)
+type Groups = readonly (readonly Component[])[];
+
+export function readComponentCounts(groups: Groups, object: JsonObject): readonly Sign[] {
+  return groups
     .flat()
     .flatMap(({ body, steps }) => (isJsonObject(body) ? readPartCounts(body, steps, object) : []));
 }
 
 /** `waiting` is clearly bad news. `unknown` is anything else that keeps the components from vouching for the object. */
-export function readComponents(object: JsonObject): readonly Sign[] {
+export function readComponents(groups: Groups, object: JsonObject): readonly Sign[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
-  return findGroups(object).flatMap((group) => {
+  return groups.flatMap((group) => {
     const signs = group.map((component) => readComponent(component, generation));
     // Go leaves out `ready: false`, so a silent item beside a ready one is in doubt.
     const isUneven = signs.some((own) => own.length > 0) && signs.some((own) => own.length === 0);
@@ -44,8 +45,7 @@ export function readComponents(object: JsonObject): readonly Sign[] {
 }
 
 /** The components under each field of the status. */
-function findGroups(object: JsonObject): readonly (readonly Component[])[] {
-  const status = objectAt(object, "status") ?? {};
+export function findGroups(status: JsonObject): Groups {
   return currentKeys(status)
     .filter((key) => !HISTORY.test(key))
     .map((key) => {

@@ -4,9 +4,9 @@ import { type JsonObject, listAt, objectAt, textAt } from "../../../object/json.
 import { idOf } from "../../../object/live-object.ts";
 import { kindKey } from "../../../object/object-id.ts";
 import type { RolloutReading } from "../../reading.ts";
-import { hasStatus, NO_STATUS } from "../../status.ts";
+import { conditionsOf, hasStatus, NO_STATUS } from "../../status.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
-import { readComponentCounts, readComponents } from "./components.ts";
+import { findGroups, readComponentCounts, readComponents } from "./components.ts";
 import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
 import { readCounts } from "./counts.ts";
 import { findStateFields, readErrors, readStates } from "./fields.ts";
@@ -42,8 +42,9 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
   const { object } = reading;
   const { kind } = idOf(object);
   const status = objectAt(object, "status") ?? {};
-  const counts = [...readCounts(reading), ...readComponentCounts(object)];
-  const components = isSummedUp(status) ? [] : readComponents(object);
+  const groups = findGroups(status);
+  const counts = [...readCounts(reading), ...readComponentCounts(groups, object)];
+  const components = isSummedUp(status) ? [] : readComponents(groups, object);
   const signs = [
     ...readConditions(status, kind),
     ...readStates(status, kind),
@@ -71,11 +72,8 @@ function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: Rollou
 
 /** Names fields without their values, since some operators keep credentials in the status. */
 function outline(object: JsonObject): string {
-  const conditions = listAt(object, "status", "conditions").map(
-    (each) => `${textAt(each, "type")}=${textAt(each, "status")}`,
-  );
   const keys = Object.keys(objectAt(object, "status") ?? {}).filter((key) => key !== "conditions");
-  const parts = [...conditions, ...keys].slice(0, QUOTED_FIELDS_MAX);
+  const parts = [...conditionsOf(object), ...keys].slice(0, QUOTED_FIELDS_MAX);
   return `its status has no sign of readiness (${parts.join(", ")})`;
 }
 

@@ -58,8 +58,11 @@ export function isMistypedState(value: Json | undefined): boolean {
   );
 }
 
-export function findStateFields(status: JsonObject): readonly StateField[] {
-  return statePaths(status)
+export function findStateFields(
+  status: JsonObject,
+  paths = statePaths(status),
+): readonly StateField[] {
+  return paths
     .map((steps) => ({
       path: statusPath(...steps),
       text: textAt(status, ...steps) ?? "",
@@ -69,7 +72,8 @@ export function findStateFields(status: JsonObject): readonly StateField[] {
 }
 
 export function readStates(status: JsonObject, kind: string): readonly Sign[] {
-  const fields = findStateFields(status);
+  const paths = statePaths(status);
+  const fields = findStateFields(status, paths);
   const hasSummary = fields.some(({ isMain }) => isMain) || isVouchedFor(status);
   const states = fields.flatMap(({ path, text, isMain }): Sign[] => {
     const meaning = meaningOfState(text, kind);
@@ -81,7 +85,7 @@ export function readStates(status: JsonObject, kind: string): readonly Sign[] {
       : [{ meaning, message: `${path} is ${quoted(text)}` }];
   });
   const others = currentKeys(status).filter((key) => isBadWord(textAt(status, key) ?? ""));
-  const mistyped = statePaths(status).filter((steps) => isMistypedState(valueAt(status, ...steps)));
+  const mistyped = paths.filter((steps) => isMistypedState(valueAt(status, ...steps)));
   return [
     ...states,
     ...others.map((key) => quoteAsDelay(status, key)),
