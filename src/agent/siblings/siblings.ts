@@ -1,11 +1,10 @@
 import { maySee } from "../../core/access/policy.ts";
 import { ClusterError, SourceError } from "../../core/base/errors.ts";
-import { memoize } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import { withPlaceholders } from "../../core/inputs/placeholders.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../core/object/object-id.ts";
-import type { Desired, Sibling } from "../../core/plan/model/look.ts";
+import { kindKey, type ObjectKey } from "../../core/object/object-id.ts";
+import { keysOf, type Sibling } from "../../core/plan/model/look.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { openSourceCache } from "../render/source-cache.ts";
@@ -66,7 +65,7 @@ export class Siblings {
       earlierSets,
       associations: config.associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      keys: isKnown ? keysOf(checkout.desired) : undefined,
+      keys: isKnown ? keysOf(checkout.desired.manifests) : undefined,
       ...(open === undefined || !isVisible
         ? { readings: NONE, waiting: NONE }
         : this.#describeLive(name, open)),
@@ -104,11 +103,6 @@ export class Siblings {
     await this.#registry.waitForFirstObservation(name, this.#setup.ports.clock);
   }
 }
-
-const keysOf = memoize(
-  ({ manifests }: Desired): ReadonlySet<ObjectKey> =>
-    new Set(manifests.map(({ id }) => objectKey(id))),
-);
 
 function isAtTip({ source, errors }: RegisteredStack): boolean {
   return source.active?.desired.revision === source.tip && !errors.has("source");

@@ -3,7 +3,7 @@ import { parseTime } from "../base/time.ts";
 import type { WatchStatus } from "../documents/status-document.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../object/json.ts";
 import type { Sighting } from "../object/sighting.ts";
-import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { ownEntryOf } from "./membership.ts";
 
 /** What tells whether a stored status is that of now. */
 export interface WatchSigns {
@@ -61,11 +61,10 @@ function holderNow(spec: JsonObject | undefined, renewedAt: string, nowMs: numbe
   return endsMs < nowMs ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");
 }
 
-function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
-  if (parent === undefined) return "";
-  return readManagerEntries(parent).entries.find((each) => isOwnEntry(each, manager))?.time ?? "";
-}
-
 function laterOf(a: string, b: string): string {
   return (parseTime(a) ?? 0) < (parseTime(b) ?? 0) ? b : a;
+}
+
+function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
+  return (parent && ownEntryOf(parent, manager)?.time) ?? "";
 }

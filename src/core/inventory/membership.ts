@@ -3,13 +3,15 @@ import { memoize } from "../base/memoize.ts";
 import type { JsonObject } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
-import { isOwnEntry, readEntriesOf } from "../ownership/fields/manager-entry.ts";
+import {
+  isOwnEntry,
+  type ManagerEntry,
+  readEntriesOf,
+  readManagerEntries,
+} from "../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../ownership/fields/path.ts";
 
-const LABEL_PATH: FieldPath = ["metadata", "labels", CONTROL_KEYS.partOf].map((name) => ({
-  kind: "field",
-  name,
-}));
+export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
 
 /**
  * Whether a live object is a member of the stack: it carries the part-of label AND our own Apply entry owns the label's
@@ -32,6 +34,19 @@ export function isMember(
 const ownsLabel = memoize((live: JsonObject, manager: string, renamedFrom: readonly string[]) => {
   const names = [manager, ...renamedFrom];
   return readEntriesOf(live, names).some(
-    (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, LABEL_PATH),
+    (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),
   );
 });
+
+export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
+  return ["metadata", field, key].map((name) => ({ kind: "field", name }));
+}
+
+/** The entries of `managedFields` that own a path. */
+export function findOwners(live: JsonObject, path: FieldPath): readonly ManagerEntry[] {
+  return readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
+}
+
+export function ownEntryOf(live: JsonObject, manager: string): ManagerEntry | undefined {
+  return readManagerEntries(live).entries.find((each) => isOwnEntry(each, manager));
+}

@@ -1,7 +1,8 @@
+import { dequal } from "dequal";
 import { utf8Size } from "../base/encoding.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { JobEnd } from "../object/job-end.ts";
-import { type JsonObject, objectAt, textAt } from "../object/json.ts";
+import { type JsonObject, textAt } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
@@ -118,22 +119,25 @@ function withReceipts(text: string, data: JsonObject): JsonObject {
 
 /** Reads what an earlier pass wrote; what is missing or malformed is empty. */
 export function readParent(live: JsonObject): StackParent {
+  function text(key: string): string {
+    return textAt(live, "data", key) ?? "";
+  }
   return {
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
     },
-    revision: textAt(objectAt(live, "data"), "revision") ?? "",
-    status: textAt(objectAt(live, "data"), "status.json") ?? "",
-    confirmedPrune: textAt(objectAt(live, "data"), "confirmedPrune") ?? "",
-    suspension: readSuspension(objectAt(live, "data")),
-    endedJobs: readEnds(textAt(objectAt(live, "data"), "endedJobs") ?? ""),
-    fights: textAt(objectAt(live, "data"), "fights") ?? "",
-    offers: textAt(objectAt(live, "data"), "offers") ?? "",
-    receipts: textAt(objectAt(live, "data"), "receipts") ?? "",
-    hooks: textAt(objectAt(live, "data"), "hooks") ?? "",
-    queue: textAt(objectAt(live, "data"), "queue") ?? "",
-    restarts: textAt(objectAt(live, "data"), "restarts") ?? "",
+    revision: text("revision"),
+    status: text("status.json"),
+    confirmedPrune: text("confirmedPrune"),
+    suspension: readSuspension(text),
+    endedJobs: readEnds(text("endedJobs")),
+    fights: text("fights"),
+    offers: text("offers"),
+    receipts: text("receipts"),
+    hooks: text("hooks"),
+    queue: text("queue"),
+    restarts: text("restarts"),
   };
 }
 
@@ -222,13 +226,12 @@ function renderSuspension(suspension: Suspension | undefined): JsonObject {
 }
 
 /** What another process, or a person, wrote there. */
-function readSuspension(data: JsonObject | undefined): Suspension | undefined {
-  const since = textAt(data, "suspendedSince") ?? "";
+function readSuspension(text: (key: string) => string): Suspension | undefined {
+  const since = text("suspendedSince");
   if (since === "") return undefined;
-  const reason = textAt(data, "suspendedReason") ?? "";
   return {
-    reason: reason.slice(0, REASON_MAX),
-    until: textAt(data, "suspendedUntil") ?? "",
+    reason: text("suspendedReason").slice(0, REASON_MAX),
+    until: text("suspendedUntil"),
     since,
   };
 }
@@ -253,20 +256,10 @@ export function isSameParent(a: StackParent, b: StackParent): boolean {
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
-    areSameEnds(a.endedJobs, b.endedJobs) &&
+    dequal(a.endedJobs, b.endedJobs) &&
     TEXTS.every((text) => a[text] === b[text]) &&
     isSameStatusText(a.status, b.status) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)
-  );
-}
-
-function areSameEnds(a: StackParent["endedJobs"], b: StackParent["endedJobs"]): boolean {
-  return (
-    a.size === b.size &&
-    [...a].every(([key, end]) => {
-      const other = b.get(key);
-      return other?.intentHash === end.intentHash && other.outcome === end.outcome;
-    })
   );
 }

@@ -52,14 +52,8 @@ function withoutCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }
 
-/** Reads what an earlier run left; `undefined` when it is missing or of another form. */
-export function parseStatusText(json: unknown): StackStatus | undefined {
-  const parsed = statusDocumentSchema.safeParse(json);
-  return parsed.success ? parsed.data.stacks[0] : undefined;
-}
-
 /** People can edit the ConfigMap, so invalid text counts as no status. */
 export function readStatus(text: string): StackStatus | undefined {
-  const json = parseJson(text);
-  return json === undefined ? undefined : parseStatusText(json);
+  const parsed = statusDocumentSchema.safeParse(parseJson(text));
+  return parsed.success ? parsed.data.stacks[0] : undefined;
 }

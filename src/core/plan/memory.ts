@@ -29,10 +29,13 @@ const BACK_OFF = {
 
 const AFTER_DELETE_MS = 2_000;
 
+/** With the object that the server returned for a write. */
+type Outcome = StepResult & { readonly object?: JsonObject };
+
 /** The entries of `look.memory` that a pass changes; `undefined` removes one. */
 export function learnChanges(
   plan: Plan,
-  outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
+  outcomes: ReadonlyMap<ObjectKey, Outcome>,
   look: Look,
 ): ReadonlyMap<ObjectKey, ObjectMemory | undefined> {
   const orphans = plan.orphans
@@ -88,11 +91,7 @@ function withLasting(before: ObjectMemory | undefined): ObjectMemory {
   return { ...NO_MEMORY, ownMode, fights };
 }
 
-function learnOutcome(
-  plan: ObjectPlan,
-  outcome: (StepResult & { readonly object?: JsonObject }) | undefined,
-  look: Look,
-): ObjectMemory {
+function learnOutcome(plan: ObjectPlan, outcome: Outcome | undefined, look: Look): ObjectMemory {
   const lostRaces = countLostRaces(plan, outcome);
   const fights = countReverts(plan, outcome, look);
   const transferred = learnTransferred(plan, outcome);
@@ -144,11 +143,7 @@ function countLostRaces(plan: ObjectPlan, outcome: StepResult | undefined): numb
   return plan.isUnsettled || outcome?.kind === "conflict" ? lostRaces + 1 : 0;
 }
 
-function learnResult(
-  plan: ObjectPlan,
-  outcome: (StepResult & { readonly object?: JsonObject }) | undefined,
-  look: Look,
-): ObjectMemory {
+function learnResult(plan: ObjectPlan, outcome: Outcome | undefined, look: Look): ObjectMemory {
   // What is made anew is no revert of what was, and what refused the change is gone.
   if (outcome?.kind === "deleted") return withLasting(plan.learned);
   const { learned } = plan;
@@ -164,7 +159,7 @@ function learnResult(
 
 function learnStep(
   { learned, step }: ObjectPlan,
-  outcome: (StepResult & { readonly object?: JsonObject }) | undefined,
+  outcome: Outcome | undefined,
   look: Look,
 ): ObjectMemory {
   if (step === undefined || outcome === undefined) return learned;

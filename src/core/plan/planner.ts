@@ -14,6 +14,7 @@ import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
 import type { Look } from "./model/look.ts";
 import {
+  earliest,
   isBlocked,
   type ObjectPlan,
   type OrphanPlan,
@@ -34,20 +35,12 @@ export class Planner {
   #state: PlanState | undefined;
 
   /**
-   * While the plan has questions, the caller adds their answers to the snapshot and calls again.
+   * While the plan has questions, the caller adds their answers to the snapshot and calls again. Yields after each object, so
+   * that the caller can let other work run.
    *
    * @param look Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
    * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.
    */
-  plan(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Plan {
-    const steps = this.planInSteps(look, changed);
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-    }
-  }
-
-  /** Like `plan`, but yields after each object, so that the caller can let other work run. */
   *planInSteps(look: Look, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     let state = this.#state;
     // An exception must not leave half-updated state behind.
@@ -64,11 +57,6 @@ export class Planner {
     this.#state = state;
     return plan;
   }
-
-  /** An object's latest plan, without a `Deadlock` condition. */
-  get(key: ObjectKey): ObjectPlan | undefined {
-    return this.#state?.planOf(key);
-  }
 }
 
 function assemblePlan(state: PlanState, look: Look, questions: readonly Question[]): Plan {
@@ -79,7 +67,7 @@ function assemblePlan(state: PlanState, look: Look, questions: readonly Question
     ...[...decided.active, ...decided.orphans].map((each) => each.lookAgainAtMs),
     ...look.rules.ignore.map(({ untilMs = 0 }) => (untilMs > look.nowMs ? untilMs : undefined)),
     ...findAskAgain(decided.active, look.nowMs),
-  ].filter((each) => each !== undefined);
+  ];
   return {
     revision: look.desired.revision,
     questions: [...world.questions.values()],
@@ -87,7 +75,7 @@ function assemblePlan(state: PlanState, look: Look, questions: readonly Question
     hookState: state.hookState,
     outside: [...world.outside.values()],
     lints: findLints(world, look),
-    lookAgainAtMs: times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b)),
+    lookAgainAtMs: earliest(times),
   };
 }
 

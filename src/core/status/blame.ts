@@ -29,7 +29,7 @@ import {
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import {
   findAllowRule,
   inferAllowance,
@@ -111,9 +111,9 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
   const intent = git?.intent;
   const text = formatPath(path);
   const place = { id, path: text, isSensitive: holdsSecrets(input) };
-  const found = resolvePath(live, path);
+
   const wanted = intent === undefined ? undefined : valueIn(intent, path);
-  const value = found.kind === "found" ? found.value : undefined;
+  const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
   const hasOwn = owners.some((entry) => standingOf(entry, rules) === "own");
   const isSetByGit = intent !== undefined && setsPath(intent, path);
@@ -135,11 +135,7 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
   };
 }
 
-function describeOwner(
-  entry: ManagerEntry,
-  where: Parameters<typeof explainOwner>[1],
-  rules: StackRules,
-): OwnerBlame {
+function describeOwner(entry: ManagerEntry, where: OwnedPlace, rules: StackRules): OwnerBlame {
   return {
     ...describeEntry(entry),
     named: isAttributable(entry),
@@ -147,9 +143,7 @@ function describeOwner(
   };
 }
 
-function describeEntry(
-  entry: ManagerEntry,
-): Pick<OwnerBlame, "manager" | "operation" | "subresource" | "apiVersion" | "at"> {
+function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
   const { manager, operation, subresource, apiVersion, time = "" } = entry;
   return { manager: shown(manager), operation, subresource, apiVersion, at: time };
 }
@@ -258,7 +252,7 @@ function explainForeign({ isSetByGit, hasOwn }: OwnedPlace): string {
  * @param owned What the managers of the object own together.
  */
 function findUnownedReleases(
-  git: { readonly intent: JsonObject; readonly released: readonly ReleasedPath[] },
+  git: GitGround,
   input: BlameInput,
   owned: FieldSet,
 ): readonly UnownedBlame[] {
@@ -268,9 +262,9 @@ function findUnownedReleases(
     .places.filter(({ path }) => !ownsPath(owned, path, owned))
     .map(({ path, value: wanted, by }) => {
       const text = formatPath(path);
-      const found = resolvePath(live, path);
+
       const place = { id, path: text, isSensitive: holdsSecrets(input) };
-      const value = found.kind === "found" ? found.value : undefined;
+      const value = valueIn(live, path);
       return {
         path: showPath(text),
         where: readablePath(showPath(text)),

@@ -6,9 +6,11 @@ import {
   type DriftStatus,
   type FightStatus,
   type ObjectStatus,
+  type StackStatus,
 } from "../documents/status-document.ts";
 import { maskBlocker, maskMessage } from "../documents/status-masking.ts";
 import { objectKey } from "../object/object-id.ts";
+import type { Condition } from "../plan/model/plan.ts";
 import type { Blocker } from "../rollout/verdict.ts";
 
 /** A blocker as it may be shown, with since when it is so, by what the status said before. `now`: RFC 3339. */
@@ -26,7 +28,7 @@ export function sinceBlocker(
 
 /** The same of a condition. */
 export function sinceCondition(
-  condition: Pick<ConditionStatus, "type" | "message">,
+  condition: Condition,
   before: ObjectStatus | undefined,
   now: string,
 ): ConditionStatus {
@@ -88,4 +90,14 @@ export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]
 
 function placeOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id}\n${path}`;
+}
+
+/** When what is still there was first seen, by identity. What was answered since is another drift when it comes again. */
+export function findSeen({ drift }: StackStatus): ReadonlyMap<string, string> {
+  const present = drift.filter((each) => !isPast(each));
+  return new Map(
+    present.flatMap((each): [string, string][] =>
+      each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],
+    ),
+  );
 }

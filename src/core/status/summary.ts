@@ -36,6 +36,7 @@ import { describeDrift } from "../report/entries/drift.ts";
 import { describeLeftOut } from "../report/entries/left-out.ts";
 import {
   addRevertTime,
+  findSeen,
   findStanding,
   isPast,
   keepAnswered,
@@ -116,6 +117,7 @@ function summarizeStack(
   record: PassRecord,
   { objects, positions, areSettled }: ObjectSummary,
 ): PassSummary {
+  const { declined = [] } = record;
   const seen = findSeen(record.previous);
   const drift = record.plan.active.flatMap((each) => driftsOf(each, record, seen));
   const present = [...drift, ...findUnjudged(record)];
@@ -145,9 +147,9 @@ function summarizeStack(
     lints: [...record.lints, ...record.plan.lints],
     ...describeLeftOut(record.leftOut),
     refusals,
-    ...summarizeRestarts(record.plan, record.results, record),
+    ...summarizeRestarts(record),
     ...(record.pullRequest === undefined ? {} : { pullRequest: record.pullRequest }),
-    ...declinedOf(record),
+    ...(declined.length === 0 ? {} : { declined }),
     ...(record.suspension === undefined ? {} : { suspended: record.suspension }),
   };
   const judged = record.plan.active.filter((each) => !isDeferred(each, record));
@@ -169,10 +171,6 @@ function summarizeStack(
 
 function isDeferred(plan: ObjectPlan, record: PassRecord): boolean {
   return plan.waitsForLook || isSoonDone(plan, record);
-}
-
-function declinedOf({ declined = [] }: PassRecord): Pick<StackStatus, "declined"> {
-  return declined.length === 0 ? {} : { declined };
 }
 
 function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
@@ -261,16 +259,6 @@ function phaseOf(plan: ObjectPlan, record: PassRecord): ObjectStatus["phase"] {
   return resultOf(plan, record)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }
 
-/** When what is still there was first seen, by identity. What was answered since is another drift when it comes again. */
-function findSeen({ drift }: StackStatus): ReadonlyMap<string, string> {
-  const present = drift.filter((each) => !isPast(each));
-  return new Map(
-    present.flatMap((each): [string, string][] =>
-      each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],
-    ),
-  );
-}
-
 function driftsOf(
   plan: ObjectPlan,
   record: PassRecord,
@@ -350,33 +338,31 @@ function resultOf(plan: ObjectPlan, record: PassRecord): StepResult | undefined 
 
 /** A revert that was done leaves nothing to do; one that a preview only shows does. */
 function hasNothingToDo(plan: ObjectPlan, record: PassRecord): boolean {
-  const isHeard = plan.answer === undefined || isRequestAnswered(plan, record);
+  const isHeard =
+    plan.answer === undefined || record.answers?.get(objectKey(plan.ref.id))?.kind === "written";
   return isHeard && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
-}
-
-function isRequestAnswered({ ref }: ObjectPlan, { answers }: PassRecord): boolean {
-  return answers?.get(objectKey(ref.id))?.kind === "written";
 }
 
 /** What was found on an object that could not be judged this time is not over. */
 function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
-  const unsettled = new Set(
+  const unsettled = new Set<string>(
     plan.active.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
   );
   if (unsettled.size === 0) return [];
-  const ids: ReadonlySet<string> = unsettled;
-  return previous.drift.filter((each) => ids.has(each.id) && !isPast(each));
+
+  return previous.drift.filter((each) => unsettled.has(each.id) && !isPast(each));
 }
 
 /** Restarts that a status remembers. */
 const RESTARTS_MAX = 20;
 
 /** What this pass restarted, by source, and what was restarted before. */
-function summarizeRestarts(
-  plan: Plan,
-  results: ReadonlyMap<ObjectKey, StepResult>,
-  { previous, now }: { readonly previous: StackStatus; readonly now: string },
-): Pick<StackStatus, "restarts"> {
+function summarizeRestarts({
+  plan,
+  results,
+  previous,
+  now,
+}: PassRecord): Pick<StackStatus, "restarts"> {
   const written = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
@@ -402,16 +388,9 @@ function describeTreatment({
   const isUsual = mode.mode === "enforce" && mode.origin === "stack";
   return {
     ...(isUsual ? {} : { mode: mode.mode, modeFrom: mode.origin }),
-    ...(skip === undefined ? {} : { skip: skipStatus(skip) }),
+    ...(skip === undefined
+      ? {}
+      : { skip: { label: skip.label, by: skip.by, at: skip.at, until: skip.until } }),
     ...(step === undefined || step.releases.length === 0 ? {} : { releases: step.releases }),
   };
-}
-
-function skipStatus({
-  label,
-  by,
-  at,
-  until,
-}: NonNullable<ObjectPlan["skip"]>): NonNullable<ObjectStatus["skip"]> {
-  return { label, by, at, until };
 }

@@ -1,9 +1,7 @@
-import { memoize } from "../base/memoize.ts";
 import type { LeftPlaces } from "../drift/fights/summary.ts";
-import type { Manifest } from "../manifest/manifest.ts";
 import { textAt } from "../object/json.ts";
 import { type ObjectId, type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
-import { isOfSibling, type Look } from "../plan/model/look.ts";
+import { isOfSibling, keysOf, type Look } from "../plan/model/look.ts";
 import type { Plan } from "../plan/model/plan.ts";
 
 /** The other stacks of the config for which something here waits: an orphan that they use, or a target of their live dependents. */
@@ -37,10 +35,6 @@ function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
   return new Map([...ids].map((id) => [objectKey(id), id]));
 }
-
-const keysOf = memoize(
-  (manifests: readonly Manifest[]) => new Set(manifests.map(({ id }) => objectKey(id))),
-);
 
 function isOutsider(key: ObjectKey, { members, siblings }: Look): boolean {
   return !members.has(key) && !siblings.some(({ readings }) => readings?.has(key) === true);

@@ -15,7 +15,7 @@ import type { Plan, Question } from "../../../src/core/plan/model/plan.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalReading, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
-import { planPass } from "./full-pass.ts";
+import { planPass, planWith } from "./full-pass.ts";
 import { keyOf, readingOf } from "./look-builder.ts";
 import { findChangedKeys } from "./look-changes.ts";
 import { briefQuestion, planLines } from "./plan-lines.ts";
@@ -198,7 +198,11 @@ export function checkedPlanner(): (look: Look) => Plan {
   const planner = new Planner();
   let before: Look | undefined;
   return (look) => {
-    const plan = planner.plan(look, before === undefined ? "all" : findChangedKeys(before, look));
+    const plan = planWith(
+      planner,
+      look,
+      before === undefined ? "all" : findChangedKeys(before, look),
+    );
     const full = before === undefined ? plan : planPass(look);
     if (!dequal(plan, full)) deepStrictEqual(plan, full);
     before = look;

@@ -13,7 +13,20 @@ import {
 
 /** Plans every object from scratch. Equal input gives an equal plan. */
 export function planPass(look: Look): Plan {
-  return new Planner().plan(look, "all");
+  return planWith(new Planner(), look, "all");
+}
+
+/** Runs all steps of one plan. */
+export function planWith(
+  planner: Planner,
+  look: Look,
+  changed: ReadonlySet<ObjectKey> | "all",
+): Plan {
+  const steps = planner.planInSteps(look, changed);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
 }
 
 /** What a pass remembers for the next one: what it learned by looking, and what became of its writes. */

@@ -1,4 +1,5 @@
 import { describeStays } from "../../drift/remaining-fields.ts";
+import { ownEntryOf } from "../../inventory/membership.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
@@ -18,11 +19,7 @@ import {
   unionAll,
   unionSets,
 } from "../../ownership/fields/field-set.ts";
-import {
-  isOwnEntry,
-  type ManagerEntry,
-  readManagerEntries,
-} from "../../ownership/fields/manager-entry.ts";
+import { type ManagerEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../../ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
@@ -67,8 +64,7 @@ export function planStep(
 /** The step that only gives up what we own of released paths. Values stay, nothing is applied. */
 export function planRelease(item: ObjectCase, live: JsonObject, look: Look): WriteStep {
   const { intent } = item.lastApplied.kind === "known" ? item.lastApplied : { intent: item.wanted };
-  const { entries } = readManagerEntries(live);
-  const own = entries.find((each) => isOwnEntry(each, look.rules.manager));
+  const own = ownEntryOf(live, look.rules.manager);
   const releases = findOwnedReleases(own?.fields ?? EMPTY_SET, item.released.paths);
   const { apiVersion } = item.ref;
   const { manager } = look.rules;
@@ -92,16 +88,13 @@ const NO_MOVES = { transfer: [], stays: [], releases: [] } as const;
 
 function planMoves(
   item: ObjectCase,
-  write: IntendedWrite & {
-    readonly drift: DriftDecision;
-    readonly live: NonNullable<ObjectCase["live"]>;
-  },
+  write: IntendedWrite & { readonly drift: DriftDecision; readonly live: JsonObject },
   look: Look,
 ): Pick<WriteStep, "transfer" | "stays" | "releases"> {
   const { live, drift, intent } = write;
   const { manager } = look.rules;
   const { entries } = readManagerEntries(live);
-  const own = entries.find((each) => isOwnEntry(each, manager));
+  const own = ownEntryOf(live, manager);
   const released = item.released.paths;
   const givenUp = findOwnedReleases(own?.fields ?? EMPTY_SET, released);
   const taken = write.kind === "revert" ? EMPTY_SET : findTaken(item, live, look);

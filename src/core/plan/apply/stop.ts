@@ -41,14 +41,7 @@ function notServed(item: ObjectCase, world: World): Blocker {
     crd === undefined
       ? "the cluster does not serve this kind; install its CRD, or add it to the repository"
       : `the CRD in Git does not serve ${want}`;
-  return {
-    to: item.manifest.id,
-    gate: "exists",
-    origin: OWN_ORIGIN,
-    reason: "NotServed",
-    want,
-    have,
-  };
+  return { ...blockedBySelf(item), reason: "NotServed", want, have };
 }
 
 /** Taking an object over from Flux must not replace its values with the expressions that Flux filled in. */
@@ -82,7 +75,7 @@ function servesVersion(crd: JsonObject, apiVersion: string): boolean {
 
 /** What stands in the way is the object itself. */
 function findObstacle(item: ObjectCase): Blocker | undefined {
-  const self = { to: item.manifest.id, gate: "exists", origin: OWN_ORIGIN };
+  const self = blockedBySelf(item);
   const { sighting } = item;
   if (sighting?.kind === "unreadable") {
     return { ...self, reason: "Unreadable", want: "readable", have: sighting.reason };
@@ -106,4 +99,8 @@ function findObstacle(item: ObjectCase): Blocker | undefined {
     return { ...self, reason: "TargetTerminating", want: "gone", have };
   }
   return undefined;
+}
+
+function blockedBySelf({ manifest }: ObjectCase): Pick<Blocker, "to" | "gate" | "origin"> {
+  return { to: manifest.id, gate: "exists", origin: OWN_ORIGIN };
 }

@@ -9,13 +9,13 @@ import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import { isFoundByLabels } from "../../graph/structure/edges.ts";
 import { isPodSetup } from "../../graph/structure/pod-setup.ts";
+import { findOwners, MEMBER_PATH, metadataPath } from "../../inventory/membership.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
-import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import type { FieldPath } from "../../ownership/fields/path.ts";
-import { isOfSibling } from "../model/look.ts";
+import { isOwnEntry } from "../../ownership/fields/manager-entry.ts";
+import { findLive, isOfSibling } from "../model/look.ts";
 import type { World } from "./world.ts";
 
 interface Written {
@@ -45,7 +45,7 @@ export function findLiveOnlyEdges(world: World): readonly Edge[] {
     ...findOutsiderEdges(world),
   ].filter((edge) => !edge.informational && !isInGit(edge, world));
   // An object of another stack that this pass has read is found both ways.
-  return uniqueBy(found, edgeKey);
+  return uniqueBy(found, pairOf);
 }
 
 function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {
@@ -60,11 +60,8 @@ function mayRefer(object: JsonObject, associations: readonly Association[]): boo
 }
 
 function selectReferring(key: ObjectKey, { look }: World): Written | undefined {
-  const sighting = look.sightings.get(key);
-  if (sighting?.kind !== "present" || !mayRefer(sighting.object, look.rules.associations)) {
-    return undefined;
-  }
-  return { id: idOf(sighting.object), body: sighting.object };
+  const body = findLive(key, look);
+  return body && mayRefer(body, look.rules.associations) ? { id: idOf(body), body } : undefined;
 }
 
 function selectAppliedOrder(key: ObjectKey, { cases }: World): Written | undefined {
@@ -77,9 +74,7 @@ function selectAppliedOrder(key: ObjectKey, { cases }: World): Written | undefin
 }
 
 function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | undefined {
-  if (cases.has(key) || look.members.has(key)) return undefined;
-  const sighting = look.sightings.get(key);
-  return sighting?.kind === "present" ? sighting.object : undefined;
+  return cases.has(key) || look.members.has(key) ? undefined : findLive(key, look);
 }
 
 /** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
@@ -107,10 +102,6 @@ function findDroppedEdges(written: readonly Written[], input: GraphInput): reado
   return annotated.flatMap(
     ({ id, body }) => findAfterEdges({ id, body, where: objectKey(id) }, set).edges,
   );
-}
-
-function edgeKey(edge: Edge): string {
-  return `${objectKey(edge.dependent)}\n${objectKey(edge.target)}`;
 }
 
 /**
@@ -155,21 +146,13 @@ function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Ed
 /** Whether an applier that made the object a member of its set says its order, too: what people write there counts nowhere. */
 function isOrderApplied(object: JsonObject): boolean {
   if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
-  return readManagerEntries(object).entries.some(
+  return findOwners(object, ORDER_PATH).some(
     ({ operation, subresource, fields }) =>
-      operation === "Apply" &&
-      subresource === "" &&
-      hasPath(fields, MEMBER_PATH) &&
-      hasPath(fields, ORDER_PATH),
+      operation === "Apply" && subresource === "" && hasPath(fields, MEMBER_PATH),
   );
 }
 
-const MEMBER_PATH = pathOf("labels", CONTROL_KEYS.partOf);
-const ORDER_PATH = pathOf("annotations", CONTROL_KEYS.after);
-
-function pathOf(...names: readonly string[]): FieldPath {
-  return ["metadata", ...names].map((name) => ({ kind: "field", name }));
-}
+const ORDER_PATH = metadataPath("annotations", CONTROL_KEYS.after);
 
 /**
  * A live object as it counts for the order of deletes. Annotations of the order are read from Git only: what our own Apply entry owns
@@ -184,24 +167,15 @@ export function withoutForeignOrder(
   const annotations = objectAt(metadata, "annotations") ?? {};
   const orders = Object.keys(annotations).filter(isOrderKey);
   if (orders.length === 0) return live;
-  const foreign = new Set(findForeign(live, orders, [of.manager, ...of.renamedFrom]));
+  const names = [of.manager, ...of.renamedFrom];
+  function isOurs(key: string): boolean {
+    const owners = findOwners(live, metadataPath("annotations", key));
+    return owners.some((entry) => names.some((name) => isOwnEntry(entry, name)));
+  }
+  const foreign = new Set(orders.filter((key) => !isOurs(key)));
   if (foreign.size === 0) return live;
   const kept = Object.entries(annotations).filter(([key]) => !foreign.has(key));
   return { ...live, metadata: { ...metadata, annotations: Object.fromEntries(kept) } };
-}
-
-function findForeign(
-  live: JsonObject,
-  keys: readonly string[],
-  names: readonly string[],
-): readonly string[] {
-  const own = readManagerEntries(live).entries.filter((entry) =>
-    names.some((name) => isOwnEntry(entry, name)),
-  );
-  return keys.filter((key) => {
-    const path = ["metadata", "annotations", key].map((name) => ({ kind: "field", name }) as const);
-    return !own.some(({ fields }) => hasPath(fields, path));
-  });
 }
 
 const WAVE_KEY = "argocd.argoproj.io/sync-wave";

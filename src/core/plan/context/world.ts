@@ -14,10 +14,18 @@ import {
 import type { Sighting } from "../../object/sighting.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import type { Party } from "../../rollout/party.ts";
+import type { Verdict } from "../../rollout/verdict.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import { isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
-import type { Desired, FoundDependents, Look } from "../model/look.ts";
+import {
+  type Desired,
+  type EarlierManifest,
+  type FoundDependents,
+  findLive,
+  type Look,
+  manifestAtKey,
+} from "../model/look.ts";
 import { isBeside, type ObjectPlan, type Question } from "../model/plan.ts";
 import { findLiveOnlyEdges } from "./live-edges.ts";
 import { isUnseen } from "./unseen-kind.ts";
@@ -61,14 +69,23 @@ export type PlanClassifier = (
 
 /** Selects the members that Git no longer has. */
 export function selectOrphan(key: ObjectKey, { cases, look }: World): JsonObject | undefined {
-  if (cases.has(key) || !look.members.has(key)) return undefined;
-  const sighting = look.sightings.get(key);
-  return sighting?.kind === "present" ? sighting.object : undefined;
+  return cases.has(key) || !look.members.has(key) ? undefined : findLive(key, look);
 }
 
 /** Notes what has to be known first. The same question is asked once. */
 export function ask(world: World, question: Question): void {
   world.questions.set(questionKey(question), question);
+}
+
+/** An object's manifest at an earlier commit; `undefined` while it is asked for. */
+export function findEarlier(
+  ref: ObjectRef,
+  commit: string,
+  world: World,
+): EarlierManifest | undefined {
+  const manifest = world.look.earlier.get(manifestAtKey(objectKey(ref.id), commit));
+  if (manifest === undefined) ask(world, { ask: "manifest-at", ref, commit });
+  return manifest;
 }
 
 /** One end of an edge as this run knows it by now. */
@@ -140,7 +157,8 @@ function describeDecided(world: World, plan: ObjectPlan): Decided {
     isLeaving: isLeaving(plan),
     isHeldBelow: isHeldBelow(world, plan),
     isDrifted: plan.drifts.some(
-      ({ action, drift }) => action !== "ignored" && isOfValue(drift.class),
+      ({ action, drift }) =>
+        action !== "ignored" && ["changed", "removed", "missing"].includes(drift.class),
     ),
     refusal: plan.refusal?.message,
     isRefusedInGit: plan.refusal?.code === "refused-component",
@@ -212,10 +230,6 @@ function isOfSpec({ step }: ObjectPlan): boolean {
   return step !== undefined && !isBeside(step);
 }
 
-function isOfValue(driftClass: string): boolean {
-  return driftClass === "changed" || driftClass === "removed" || driftClass === "missing";
-}
-
 /** Lockstep edges that end at an object: Git's and those of live objects, for rule (L). */
 export function findLockstepInto(world: World, target: ObjectKey): readonly Edge[] {
   const inGit = findGitLockstepInto(world, target);
@@ -248,9 +262,12 @@ function questionKey(question: Question): string {
 
 /** Whether an object is rolled out as it stands in the cluster, whatever Git wants of it. */
 export function restsAsItIs(id: ObjectId, world: World): boolean {
+  return assessAsItIs(id, world).kind === "ok";
+}
+
+export function assessAsItIs(id: ObjectId, world: World): Verdict {
   const party = { ...findParty(world, id), change: "none", isDrifted: false } as const;
-  const options = { paths: world.look.rules.versionPaths, trust: "status" } as const;
-  return assessRolledOut(party, options).kind === "ok";
+  return assessRolledOut(party, { paths: world.look.rules.versionPaths, trust: "status" });
 }
 
 /** Kinds that decide at admission: while one of them changes, no dry run says what the write will meet. */

@@ -1,6 +1,11 @@
 import { memoize } from "../../base/memoize.ts";
-import type { Graph } from "../../graph/model/edge.ts";
-import { type Edge, type HookOrder, mergeEdges, pairOf } from "../../graph/model/edge.ts";
+import {
+  type Edge,
+  type Graph,
+  type HookOrder,
+  mergeEdges,
+  pairOf,
+} from "../../graph/model/edge.ts";
 import { findHookEdges } from "../../hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../hooks/state.ts";
 import { isOfRun, shortTtlMsOf, stampTask } from "../../hooks/task.ts";
@@ -50,7 +55,7 @@ export function describeRollout(look: Look, cases: Cases): HookRollout {
   const state = advanceRuns(look, cases);
   const { hooks } = cases;
   const described =
-    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, { look, state, order });
+    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, look, state, order);
   const unfinished = new Set(
     described.filter((item) => isUnfinished(item, look)).map(({ key }) => key),
   );
@@ -87,11 +92,9 @@ const findUsedByMain = memoize(({ stages, edges }: HookOrder): ReadonlySet<Objec
 
 function describeHooks(
   hooks: readonly ObjectCase[],
-  {
-    look,
-    state,
-    order,
-  }: { readonly look: Look; readonly state: HookState; readonly order: HookOrder },
+  look: Look,
+  state: HookState,
+  order: HookOrder,
 ): readonly ObjectCase[] {
   const tasks = hooks
     .filter(({ manifest }) => manifest.hook?.isTask === true)

@@ -7,7 +7,7 @@ import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText } from "../../object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../object/object-id.ts";
-import type { Look } from "../model/look.ts";
+import { findLive, type Look } from "../model/look.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { carriesWanted, isSettledByOthers } from "./live-match.ts";
 import type { ObjectCase } from "./object-case.ts";
@@ -27,7 +27,6 @@ interface Context {
   readonly before: HookState | undefined;
   readonly occasion: Occasion;
   readonly isRetry: boolean;
-  readonly hasMainChange: boolean;
 }
 
 /** Kinds that people create by hand before an install. */
@@ -45,14 +44,8 @@ export function advanceRuns(look: Look, cases: Cases): HookState | undefined {
   if (occasion === undefined) return undefined;
   const request = look.hooks?.retry;
   const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(look, request);
-  const context = {
-    look,
-    cases,
-    before,
-    occasion,
-    isRetry: !isSameContent || before.retry !== retry,
-    hasMainChange: cases.hasMainChange,
-  };
+  const isRetry = !isSameContent || before.retry !== retry;
+  const context = { look, cases, before, occasion, isRetry };
   const runs = new Map<string, Run>();
   for (const item of cases.hooks) {
     const { hook } = item.manifest;
@@ -87,14 +80,13 @@ function findOccasion(
 }
 
 /** Namespaces, CRDs and volumes outlive an uninstall, and early objects precede the install hooks: neither proves anything. */
-function provesInstall(key: ObjectKey, { sightings, members, desired }: Look): boolean {
-  const sighting = sightings.get(key);
-  if (sighting?.kind !== "present") return false;
-  const { object } = sighting;
+function provesInstall(key: ObjectKey, look: Look): boolean {
+  const object = findLive(key, look);
+  if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || eventsOf(object).length > 0) return false;
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
-  if (desired.graph.hooks?.early.has(key) === true) return false;
-  return members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
+  if (look.desired.graph.hooks?.early.has(key) === true) return false;
+  return look.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
 }
 
 function findRun(item: ObjectCase, hook: Hook, context: Context): Run | undefined {
@@ -113,7 +105,7 @@ function findDueRun(item: ObjectCase, last: Run | undefined, context: Context): 
   const { look } = context;
   const content = contentFor(item.manifest, look);
   if (last?.content === content && !(context.isRetry && hasFailed(last))) return last;
-  if (isReadOnly(item) && !context.hasMainChange) return undefined;
+  if (isReadOnly(item) && !context.cases.hasMainChange) return undefined;
   // Chaining the ids tells runs apart when Git returns to earlier content.
   const id = shortDigest(look, `${last?.id} ${content}`);
   const run: Run = { status: "pending", id, content, endedAtMs: 0 };
@@ -121,12 +113,12 @@ function findDueRun(item: ObjectCase, last: Run | undefined, context: Context): 
 }
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
-function adoptRun(run: Run, item: ObjectCase, { cases, look, hasMainChange }: Context): Run {
+function adoptRun(run: Run, item: ObjectCase, { cases, look }: Context): Run {
   const applied = cases.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
   const { lastApplied, live, ended } = applied;
   const isOfRevision =
     lastApplied.kind === "known" && lastApplied.intent.revision === look.desired.revision;
-  if (applied.isPending || (hasMainChange && !isOfRevision)) return run;
+  if (applied.isPending || (cases.hasMainChange && !isOfRevision)) return run;
   return live !== undefined && applied === item
     ? { ...run, id: uidOf(live) }
     : { ...run, status: ended ?? "complete", endedAtMs: look.nowMs };

@@ -1,16 +1,14 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { SeenEdit } from "../../drift/seen-edits.ts";
-import { appliedDigestOf } from "../../inputs/render-digest.ts";
-import { isMember } from "../../inventory/membership.ts";
+import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
+import { findOwners, isMember, metadataPath } from "../../inventory/membership.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
-import { hasPath } from "../../ownership/fields/field-set.ts";
-import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import type { FieldPath } from "../../ownership/fields/path.ts";
+import { isOwnEntry } from "../../ownership/fields/manager-entry.ts";
 import { isLetGo } from "../../ownership/release.ts";
 import { readFillers } from "../../ownership/rules/controller-fields.ts";
 import { findFilledPlaceholders } from "../../released/placeholders.ts";
@@ -29,6 +27,7 @@ import {
   findOwner,
   findTakeOver,
   findUnmarkedOwner,
+  type OwnedObject,
   type Owner,
   type TakeOver,
 } from "../policy/owner.ts";
@@ -97,7 +96,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const remembered = look.memory.get(key) ?? NO_MEMORY;
   const sighting = look.sightings.get(key);
   const live = sighting?.kind === "present" ? sighting.object : undefined;
-  const owner = ownerOf({ key, live, memory: remembered }, look);
+  const owner = ownerOf(key, { live, memory: remembered }, look);
   const mode = modeOf(manifest, look.rules);
   const takeOver = findTakeOver(manifest, { live, owner, memory: remembered }, look);
   const revision = findAppliedRevision({ live, owner, memory: remembered }, look);
@@ -112,6 +111,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const gone = { isGone, isSame: isCarrying(lastApplied, wanted), last: look.gone.get(key) };
   const memory = rememberGoneJob(remembered, gone, wanted.createdHash);
   const ended = endOfGoneJob(wanted.createdHash, { isGone, memory });
+  const commits = takeOver.kind === "asking" ? takeOver.commits : [];
   return {
     key,
     ref,
@@ -123,7 +123,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     sighting,
     live,
     owner,
-    isMember: isOwnMember(live, look),
+    isMember: live !== undefined && isMember(live, look.rules),
     isOwnedByOther: owner.kind === "other" && takeOver.kind !== "wanted",
     takeOver,
     wanted,
@@ -133,14 +133,14 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     hasOwnedReleases,
     ended,
     isPending: ended === undefined && isOtherThan(wanted, { live, lastApplied, mode }),
-    isRecreated: memory.uid !== "" && uidIfAny(live) !== memory.uid,
+    isRecreated: memory.uid !== "" && (live === undefined || uidOf(live) !== memory.uid),
     memory,
     seen: findSeen(key, live, look),
     restart: NO_RESTART,
     questions: [
       ...askIf(sighting === undefined, { ask: "object", ref }),
       ...askIf(lastApplied === undefined, { ask: "manifest-at", ref, commit: revision, digest }),
-      ...commitsAsked(takeOver).map((commit) => ({ ask: "manifest-at", ref, commit }) as const),
+      ...commits.map((commit) => ({ ask: "manifest-at", ref, commit }) as const),
       ...askIf(takeOver.kind === "unheard", { ask: "siblings", ref }),
     ],
   };
@@ -195,39 +195,18 @@ function findSeen(
   return { edits: isOfThis ? known.edits : [], ownManager: rules.manager };
 }
 
-function ownerOf(
-  seen: {
-    readonly key: ObjectKey;
-    readonly live: JsonObject | undefined;
-    readonly memory: ObjectMemory;
-  },
-  look: Look,
-): Owner {
-  const { key, live, memory } = seen;
+function ownerOf(key: ObjectKey, { live, memory }: Omit<OwnedObject, "owner">, look: Look): Owner {
   if (live === undefined) return { kind: "nobody" };
   const owner = findOwner(live, look.rules);
   if (owner.kind !== "nobody") return owner;
   return findUnmarkedOwner({ key, live, memory }, look) ?? owner;
 }
 
-function isOwnMember(live: JsonObject | undefined, { rules }: Look): boolean {
-  return live !== undefined && isMember(live, rules);
-}
-
-function commitsAsked(takeOver: TakeOver): readonly string[] {
-  return takeOver.kind === "asking" ? takeOver.commits : [];
-}
-
 /** Whether Git, or what a source holds by now, is still to be written. */
 export function isOtherThan(
   wanted: Intent,
-  seen: {
-    readonly live: JsonObject | undefined;
-    readonly lastApplied: LastApplied | undefined;
-    readonly mode: ChosenMode;
-  },
+  { live, lastApplied, mode }: Pick<ObjectCase, "live" | "mode"> & Pick<Intents, "lastApplied">,
 ): boolean {
-  const { live, lastApplied, mode } = seen;
   return (
     live === undefined || (!isLeftToOthers({ live, mode }) && !isCarrying(lastApplied, wanted))
   );
@@ -241,10 +220,6 @@ export function isLeftToOthers({ live, mode }: Pick<ObjectCase, "live" | "mode">
   return live !== undefined && (mode.mode === "create-only" || mode.mode === "off");
 }
 
-function uidIfAny(live: JsonObject | undefined): string {
-  return live === undefined ? "" : uidOf(live);
-}
-
 function askIf(isMissing: boolean, question: Question): readonly Question[] {
   return isMissing ? [question] : [];
 }
@@ -253,14 +228,7 @@ function askIf(isMissing: boolean, question: Question): readonly Question[] {
  * The commit at which the intent was last applied: what the live object says when it is ours. An object that is gone, or
  * whose annotation somebody removed or wrote over, is known from memory.
  */
-function findAppliedRevision(
-  seen: {
-    readonly live: JsonObject | undefined;
-    readonly owner: Owner;
-    readonly memory: ObjectMemory;
-  },
-  { rules }: Look,
-): string {
+function findAppliedRevision(seen: OwnedObject, { rules }: Look): string {
   const { appliedRevision } = seen.memory;
   if (seen.live === undefined) return appliedRevision;
   // What was let go is taken over like anything else: what it was given once may be anybody's by now.
@@ -299,14 +267,11 @@ function findAppliedManifest(
   return { kind: "known", manifest: earlier, revision };
 }
 
-function isCarrying(lastApplied: LastApplied | undefined, wanted: Intent): boolean {
+export function isCarrying(lastApplied: LastApplied | undefined, wanted: Intent): boolean {
   return lastApplied?.kind === "known" && lastApplied.intent.hash === wanted.hash;
 }
 
-const REVISION_PATH: FieldPath = ["metadata", "annotations", CONTROL_KEYS.revision].map((name) => ({
-  kind: "field",
-  name,
-}));
+const REVISION_PATH = metadataPath("annotations", CONTROL_KEYS.revision);
 
 /**
  * The commit that a live object of ours names as that of its last applied intent. `undefined`: it names none, or another
@@ -319,8 +284,11 @@ export function readWrittenRevision(
 ): string | undefined {
   const written = annotationOf(live, CONTROL_KEYS.revision);
   if (written === undefined || remembered === "" || written === remembered) return written;
-  const isOurs = readManagerEntries(live).entries.some(
-    (entry) => isOwnEntry(entry, rules.manager) && hasPath(entry.fields, REVISION_PATH),
-  );
+  const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
   return isOurs ? written : undefined;
+}
+
+/** Whether the desired or the applied manifest was rendered from secret values. */
+export function holdsSecrets({ manifest, live, memory }: ObjectCase): boolean {
+  return isSensitive(manifest.digest, appliedDigestOf(live), memory.appliedDigest);
 }

@@ -4,7 +4,7 @@ import { canonicalText, type JsonObject } from "../../object/json.ts";
 import { isEmptySet } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../ownership/fields/merge-shape.ts";
-import { resolvePath } from "../../ownership/fields/resolution.ts";
+import { valueIn } from "../../ownership/fields/resolution.ts";
 import { indexAutoscalers, isAutoscaler } from "../../released/autoscalers.ts";
 import { describeRelease } from "../../released/lints.ts";
 import { withLiveValues, withoutCopiedValues } from "../../released/live-values.ts";
@@ -26,10 +26,10 @@ export interface ReleasedIntent {
 export function releaseIntent(
   manifest: Manifest,
   stamp: Stamp,
-  object: { readonly live: JsonObject | undefined; readonly released: Released },
+  { live, released }: { readonly live: JsonObject | undefined; readonly released: Released },
 ): ReleasedIntent {
   const whole = buildIntent(manifest, stamp);
-  const { live, released } = object;
+
   if (
     released.paths.length === 0 &&
     released.atomic.length === 0 &&
@@ -37,14 +37,7 @@ export function releaseIntent(
   ) {
     return { intent: whole, lints: [], hasOwnedReleases: false };
   }
-  return makeReleased(manifest, stamp, { live, released, whole });
-}
 
-function makeReleased(
-  manifest: Manifest,
-  stamp: Stamp,
-  { live, released, whole }: Parameters<typeof releaseIntent>[2] & { readonly whole: Intent },
-): ReleasedIntent {
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
   const how = {
     released: released.paths.filter(({ kind }) => kind !== "copied"),
@@ -55,13 +48,17 @@ function makeReleased(
   const { places } = replaceReleased(manifest.body, { ...how, released: released.paths });
   const labelled = labelBody(body, stamp.rules);
   const applied = live === undefined ? labelled : withLiveValues(labelled, live, released.paths);
+  function expectedOn(object: JsonObject): JsonObject {
+    const kept = replaceReleased(whole.created, {
+      ...how,
+      choose: (path) => valueIn(object, path),
+    });
+    return withLiveValues(kept.body, object, released.paths);
+  }
   const intent: Intent = {
     ...whole,
     body: stampBody(applied, whole.revision, manifest.digest),
-    expected:
-      live === undefined
-        ? whole.created
-        : withLiveValues(expectedOf(whole.created, how, live), live, released.paths),
+    expected: live === undefined ? whole.created : expectedOn(live),
     hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, released.paths))),
   };
   const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
@@ -71,20 +68,6 @@ function makeReleased(
     hasOwnedReleases:
       own !== undefined && !isEmptySet(findOwnedReleases(own.fields, released.paths)),
   };
-}
-
-function expectedOf(
-  created: JsonObject,
-  how: Pick<Parameters<typeof replaceReleased>[1], "released" | "shape">,
-  live: JsonObject,
-): JsonObject {
-  return replaceReleased(created, {
-    ...how,
-    choose(path) {
-      const found = resolvePath(live, path);
-      return found.kind === "found" ? found.value : undefined;
-    },
-  }).body;
 }
 
 /** What decides which paths are released: autoscalers in Git and in the cluster; one that Git drops counts as long as it lives. */

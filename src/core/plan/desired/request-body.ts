@@ -19,7 +19,7 @@ import type { ObjectCase } from "./object-case.ts";
  */
 export function bodyToTry(
   item: Pick<ObjectCase, "live" | "hasOwnedReleases">,
-  intent: Intent,
+  intent: Pick<Intent, "body" | "created" | "expected">,
 ): JsonObject {
   if (item.live === undefined) return intent.created;
   return item.hasOwnedReleases ? intent.expected : intent.body;

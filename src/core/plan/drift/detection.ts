@@ -6,17 +6,14 @@ import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
 import { isAtomicEdit } from "../../drift/seen-edits.ts";
+import { ownEntryOf } from "../../inventory/membership.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import type { VersionReadings } from "../../ownership/api-versions.ts";
 import { EMPTY_SET, type FieldSet, leavesOf, unionAll } from "../../ownership/fields/field-set.ts";
-import {
-  isOwnEntry,
-  type ManagerEntry,
-  readManagerEntries,
-} from "../../ownership/fields/manager-entry.ts";
+import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
 import { resolvePath } from "../../ownership/fields/resolution.ts";
 import { isOfMainResource } from "../../ownership/rules/allow-rules.ts";
@@ -25,7 +22,7 @@ import { ask, type World } from "../context/world.ts";
 import type { Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry, guardBody, probeBody } from "../desired/request-body.ts";
-import type { Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
+import type { DryRunAnswer, Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
 import { receiptKindOf } from "./receipt.ts";
 
 /** What one look found out about the drift of one live object. */
@@ -76,7 +73,7 @@ export const NO_DRIFT: DriftDecision = {
  * asked for only when the values that we own are not those that were last verified.
  */
 export function decideDrift(item: ObjectCase, live: JsonObject, world: World): DriftDecision {
-  const base = baseOf(item);
+  const base = item.lastApplied.kind === "known" ? item.lastApplied.intent : item.wanted;
   const seen = { item, base, live, world };
   const judgement = judge(seen);
   if (judgement === "asking") return { ...NO_DRIFT, isAsking: true };
@@ -116,10 +113,6 @@ function formerlyOwned({ live, world }: Base, applied: JsonObject | undefined): 
   return ownEntryOf(applied, manager)?.fields ?? EMPTY_SET;
 }
 
-function ownEntryOf(object: JsonObject, manager: string): ManagerEntry | undefined {
-  return readManagerEntries(object).entries.find((each) => isOwnEntry(each, manager));
-}
-
 /** The server no longer takes the last applied intent; unless what is to be taken back is in its way. */
 function refusalOf(judgement: Judgement, found: readonly FoundDrift[]): WriteRefusal | undefined {
   return found.some(isToRevert) ? undefined : refusalIn(judgement);
@@ -146,10 +139,6 @@ function counts(
 ): boolean {
   if (object.isNew && drift.class === "removed") return false;
   return !(object.isVerified && concerns === "lost");
-}
-
-function baseOf(item: ObjectCase): Intent {
-  return item.lastApplied.kind === "known" ? item.lastApplied.intent : item.wanted;
 }
 
 /**
@@ -215,21 +204,12 @@ interface Base {
 }
 
 /** One dry-run apply onto exactly this live object: another resourceVersion is another question. */
-function answerDryRun({
-  item,
-  base,
-  live,
-  world,
-}: Base): ReturnType<World["look"]["dryRuns"]["get"]> {
+function answerDryRun({ item, base, live, world }: Base): DryRunAnswer | undefined {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
   const answer = world.look.dryRuns.get(key);
   if (answer === undefined) {
-    ask(world, {
-      ask: "dry-run",
-      ref: item.ref,
-      key,
-      body: guardBody(bodyToTry(item, base), live),
-    });
+    const body = guardBody(bodyToTry(item, base), live);
+    ask(world, { ask: "dry-run", ref: item.ref, key, body });
   }
   return answer;
 }
@@ -259,8 +239,9 @@ function driftInput(
  */
 function findWithAnswers(
   input: DriftInput,
-  { item, base, live, world }: Base,
+  seen: Base,
 ): Pick<DriftDecision, "found" | "ignored" | "letBe" | "readings"> | "asking" {
+  const { item, live } = seen;
   const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
   const ignored = [...first.ignored, ...reported.map(({ drift }) => drift)];
@@ -268,8 +249,8 @@ function findWithAnswers(
   const letBe = first.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ place }) => place);
-  const readings = readVersions(item, { live, found: first.found }, world);
-  const probe = first.needsProbe ? findProbe({ item, base, world }) : undefined;
+  const readings = readVersions(seen, first.found);
+  const probe = first.needsProbe ? findProbe(seen) : undefined;
   if (readings === undefined || probe === "asking") return "asking";
   const clean = probe?.kind === "clean" ? probe.object : undefined;
   const isKnownAsIs = readings.size === 0 && clean === undefined;
@@ -281,7 +262,7 @@ function findWithAnswers(
   return { found: certain, ignored, letBe, readings };
 }
 
-function findProbe({ item, base, world }: Omit<Base, "live">): ProbeAnswer | "asking" {
+function findProbe({ item, base, world }: Base): ProbeAnswer | "asking" {
   const key = `${item.key}\n${base.hash}`;
   const probe = world.look.probes.get(key);
   if (probe !== undefined) return probe;
@@ -294,16 +275,12 @@ function findProbe({ item, base, world }: Omit<Base, "live">): ProbeAnswer | "as
  * between versions: Git drops something, or an addition of another version is to be taken back. `undefined`: while it is
  * asked. A version that cannot be read, or shows another state of the object by now, is left out.
  */
-function readVersions(
-  item: ObjectCase,
-  seen: { readonly live: JsonObject; readonly found: readonly FoundDrift[] },
-  world: World,
-): VersionReadings | undefined {
-  const { live, found } = seen;
+function readVersions(seen: Base, found: readonly FoundDrift[]): VersionReadings | undefined {
+  const { item, live } = seen;
   const isNeeded = item.isPending || found.some(isLeftAddition);
   const wanted = isNeeded ? otherVersionsOf(live) : [];
   if (wanted.length === 0) return NO_READINGS;
-  const answers = wanted.map((apiVersion) => answerVersion(item, { live, apiVersion }, world));
+  const answers = wanted.map((apiVersion) => answerVersion(seen, apiVersion));
   if (answers.includes(undefined)) return undefined;
   const read = answers.flatMap((sighting, index): readonly (readonly [string, JsonObject])[] => {
     const isUsable = sighting?.kind === "present" && isSameState(sighting.object, live);
@@ -312,11 +289,7 @@ function readVersions(
   return new Map([[item.ref.apiVersion, live], ...read]);
 }
 
-function answerVersion(
-  item: ObjectCase,
-  { live, apiVersion }: { readonly live: JsonObject; readonly apiVersion: string },
-  world: World,
-): Sighting | undefined {
+function answerVersion({ item, live, world }: Base, apiVersion: string): Sighting | undefined {
   const ref = { id: item.ref.id, apiVersion };
   const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
   const sighting = world.look.versions.get(key);

@@ -6,6 +6,7 @@ import { noteTaken } from "../../drift/fights/history.ts";
 import { chooseRevertTime, type RevertTime } from "../../drift/fights/revert-time.ts";
 import { isNeverStopped } from "../../drift/fights/security-fields.ts";
 import { attributeSeen } from "../../drift/seen-edits.ts";
+import type { ObjectId } from "../../object/object-id.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
 import { isInScope } from "../policy/revert-request.ts";
@@ -41,24 +42,30 @@ export function decideFights(
 
 function findTakings(item: ObjectCase, { found }: DriftDecision): readonly Taking[] {
   const isGone = item.live === undefined && item.lastApplied.kind !== "none";
-  if (isGone) return [takingOf({ ...GONE, id: item.manifest.id })];
+  if (isGone) return [takingOf(missingDrift(item.manifest.id))];
   const scope = scopeOf(item);
   return found
     .filter((each) => isToRevert(each) && isInScope(each, scope))
     .map((each) => takingOf(nameDrift(each, item)));
 }
 
-const GONE = {
-  path: "",
-  desired: undefined,
-  live: undefined,
-  manager: "",
-  sharedWith: [],
-} as const;
+/** The drift of an object that is gone. */
+export function missingDrift(id: ObjectId): Drift {
+  return {
+    id,
+    class: "missing",
+    path: "",
+    desired: undefined,
+    live: undefined,
+    manager: "",
+    operation: "",
+    at: "",
+    attribution: "unknown",
+    sharedWith: [],
+  };
+}
 
-function takingOf(
-  drift: Pick<Drift, "id" | "path" | "desired" | "live" | "manager" | "sharedWith">,
-): Taking {
+function takingOf(drift: Drift): Taking {
   const managers = [drift.manager, ...drift.sharedWith].filter((each) => each !== "");
   return { path: drift.path, managers, isNeverStopped: isNeverStopped(drift) };
 }

@@ -2,6 +2,7 @@ import { waveEdge } from "../../graph/annotations/waves.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
+import { textAt } from "../../object/json.ts";
 import {
   type ObjectId,
   type ObjectKey,
@@ -27,7 +28,7 @@ import {
 } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Desired } from "../model/look.ts";
-import type { ChosenMode } from "../model/mode.ts";
+import { originText } from "../model/mode.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { findRollLimit } from "../restart/roll-limit.ts";
 import { findUnreadSources } from "../restart/sources.ts";
@@ -85,17 +86,17 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
   const isStaleNow =
     seen.length === 0 &&
     movesVersion(item, write, world) &&
-    isStale(world, { item, targets, dependents });
+    isStale(item, world, targets, dependents);
   // The whole cluster is asked last: hardly any write gets that far.
   const isToAsk = seen.length === 0 && !isStaleNow;
-  const outside = isToAsk ? checkOutsiders(item, world, { self, ...write }) : NOT_ASKED;
+  const outside = isToAsk ? checkOutsiders(item, world, { self, ...write }) : NOBODY;
   const found = [...seen, ...outside.blockers];
   const blockers = isChange ? found : found.filter(({ to }) => !isMadeAgain(to, world));
   return {
     blockers: blockers.map((each) => withNote(each, world)),
     overrides: findings.flatMap((each) => each.overrides),
     isAsking: isStaleNow || outside.isAsking,
-    waitsForLook: isMadeFirst(found, blockers) || waitsForSource(item, { isChange }),
+    waitsForLook: isMadeFirst(found, blockers) || waitsForSource(item, write),
     after: targets.flatMap(({ party }) => (party.change === "sent" ? [objectKey(party.id)] : [])),
   };
 }
@@ -114,11 +115,8 @@ function findDependentEdges(
 }
 
 /** What is made anew gets the contents as well as what Git changes; a revert leaves them alone. */
-function waitsForSource(
-  { live, restart }: ObjectCase,
-  { isChange }: { readonly isChange: boolean },
-): boolean {
-  return (isChange || live === undefined) && restart.waitsForSource;
+function waitsForSource({ live, restart }: ObjectCase, { kind }: GatedWrite): boolean {
+  return (kind === "change" || live === undefined) && restart.waitsForSource;
 }
 
 /** Only what comes back in this pass stands against it. */
@@ -133,8 +131,6 @@ const ASKING: GateDecision = {
   waitsForLook: true,
   after: [],
 };
-
-const NOT_ASKED = { blockers: [], isAsking: false } as const;
 
 /** What nobody changes never opens a gate by itself: that is to be seen where somebody waits for it. */
 function withNote(blocker: Blocker, world: World): Blocker {
@@ -162,7 +158,7 @@ export function findOverrides(item: ObjectCase, world: World): readonly GateOver
   const targets = (world.edgesFrom.get(item.key) ?? [])
     .map((edge) => allowing(world, edge))
     .filter((edge) => edge.unknownVersion === "allow")
-    .map((edge) => targetEnd(world, edge));
+    .map((edge) => ({ ...endOf(world, edge, edge.target), external: findExternal(world, edge) }));
   if (targets.length === 0) return [];
   const self = findParty(world, item.manifest.id);
   const write = {
@@ -203,26 +199,20 @@ function countsItsPods({ gate }: Edge, { reading }: Party): boolean {
 function refOf(world: World, id: ObjectId): ObjectRef {
   const item = world.cases.get(objectKey(id));
   if (item !== undefined) return item.ref;
-  const apiVersion = world.look.readings.get(objectKey(id))?.object["apiVersion"];
-  return { id, apiVersion: typeof apiVersion === "string" ? apiVersion : "v1" };
+  const object = world.look.readings.get(objectKey(id))?.object;
+  return { id, apiVersion: textAt(object, "apiVersion") ?? "v1" };
 }
 
 /** Asks for everything that the decision rests on and that was not read for it. */
 function isStale(
+  item: ObjectCase,
   world: World,
-  read: {
-    readonly item: ObjectCase;
-    readonly targets: readonly EdgeEnd[];
-    readonly dependents: readonly EdgeEnd[];
-  },
+  targets: readonly EdgeEnd[],
+  dependents: readonly EdgeEnd[],
 ): boolean {
-  const { item, targets, dependents } = read;
   const isInsideFresh = isFresh(world, refsOf(item, world, [...targets, ...dependents]));
-  const heard = targets.filter(({ external }) => external !== undefined);
-  const isOutsideFresh = isExternalFresh(
-    world,
-    heard.map(({ edge }) => edge),
-  );
+  const heard = targets.flatMap(({ edge, external }) => (external === undefined ? [] : [edge]));
+  const isOutsideFresh = isExternalFresh(world, heard);
   return !isInsideFresh || !isOutsideFresh;
 }
 
@@ -241,10 +231,6 @@ function hearOutside(
       ? { ...end, external: findExternal(world, end.edge) }
       : end,
   );
-}
-
-function targetEnd(world: World, edge: Edge): EdgeEnd {
-  return { ...endOf(world, edge, edge.target), external: findExternal(world, edge) };
 }
 
 function endOf(world: World, edge: Edge, other: ObjectId): EdgeEnd {
@@ -289,11 +275,7 @@ function waveIfUnsettled(
 }
 
 /** Why we do not change an object whatever Git says, in words about it; `undefined`: we do. */
-function explainLeft({
-  live,
-  mode,
-  skipping,
-}: Pick<ObjectCase, "live" | "mode" | "skipping">): string | undefined {
+function explainLeft({ live, mode, skipping }: ObjectCase): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
   if (skipping.skip !== undefined) return explainSkip(skipping.skip);
   if (mode.mode === "observe") return `it is not updated in mode observe${originText(mode)}`;
@@ -301,15 +283,8 @@ function explainLeft({
   return isMade ? `it is not updated in mode create-only${originText(mode)}` : undefined;
 }
 
-function originText({ origin }: ChosenMode): string {
-  return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];
-}
-
 /** What the whole cluster says about a write that lowers a version. */
-interface OutsiderDecision {
-  readonly blockers: readonly Blocker[];
-  readonly isAsking: boolean;
-}
+type OutsiderDecision = Pick<GateDecision, "blockers" | "isAsking">;
 
 const NOBODY: OutsiderDecision = { blockers: [], isAsking: false };
 
@@ -320,7 +295,7 @@ const NOBODY: OutsiderDecision = { blockers: [], isAsking: false };
 function checkOutsiders(
   item: ObjectCase,
   world: World,
-  write: Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">,
+  write: GatedWrite & { readonly self: Party },
 ): OutsiderDecision {
   const paths = world.look.rules.versionPaths;
   if (!mayBeLower(write, paths)) return NOBODY;

@@ -1,11 +1,11 @@
 import { cannotStart, statusOf } from "../../hooks/task.ts";
-import type { Hook } from "../../manifest/hook-annotations.ts";
-import { isHookTask } from "../../manifest/hook-annotations.ts";
+import { type Hook, isHookTask } from "../../manifest/hook-annotations.ts";
 import { textAt } from "../../object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../object/object-id.ts";
 import { isFresh, selectOrphan, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
+import { findLive } from "../model/look.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findKeepingMark } from "../policy/keep.ts";
 
@@ -13,12 +13,8 @@ import { findKeepingMark } from "../policy/keep.ts";
 export function planHookDeletes(world: World): readonly OrphanPlan[] {
   const { nowMs } = world.look;
   return listHooks(world).flatMap((item): OrphanPlan[] => {
-    const {
-      ref,
-      live,
-      hook,
-      memory: { refused },
-    } = item;
+    const { ref, live, hook } = item;
+    const { refused } = item.memory;
     if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
     if (!isDeletable(item) || findKeepingMark(live) !== undefined) return [];
     const plan = {
@@ -71,9 +67,8 @@ function selectHook(key: ObjectKey, { cases }: World): Hook | undefined {
 
 /** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
 export function findActiveTask(key: ObjectKey, world: World): ObjectId | undefined {
-  const sighting = world.look.sightings.get(key);
-  if (sighting?.kind !== "present") return undefined;
-  const { object } = sighting;
+  const object = findLive(key, world.look);
+  if (object === undefined) return undefined;
   if ((!world.cases.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
     return undefined;
   }

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { toggle } from "../../base/collections.ts";
+import { put, toggle } from "../../base/collections.ts";
 import { invariant } from "../../base/invariant.ts";
 import { isQuiet } from "../../drift/fights/fight.ts";
 import { paceRules } from "../../restart/rate-limit.ts";
@@ -106,8 +106,7 @@ export class DecisionTable {
       requests,
     } = this.#world.run(rank, key, () => decideEntry(entry, this.#world));
     this.#readers.set(entry, inputs);
-    if (requests === undefined) this.#requests.delete(entry);
-    else this.#requests.set(entry, requests);
+    put(this.#requests, entry, requests);
     this.#classify(entry, plan);
     const hasChanged = !isSamePlan(before, plan);
     if (hasChanged) {
@@ -128,8 +127,7 @@ export class DecisionTable {
     // What is learned may contain the current time, and the timer of a hook hides its other timers.
     const isTimed = hasLearned || entry.manifest.hook !== undefined || isRateLimited(plan, look);
     const expiryMs = isTimed ? look.nowMs : findExpiry(plan, look);
-    if (expiryMs === Infinity) this.#expiriesMs.delete(entry);
-    else this.#expiriesMs.set(entry, expiryMs);
+    put(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
 }
 

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import type { ObjectKey } from "../../object/object-id.ts";
 import type { World } from "../context/world.ts";
 import type { Desired, Look } from "../model/look.ts";
-import type { ObjectPlan, Plan, Question } from "../model/plan.ts";
+import type { Plan, Question } from "../model/plan.ts";
 import { CaseTable } from "./cases.ts";
 import { DecisionTable } from "./decisions.ts";
 import { Entries, type Entry } from "./entries.ts";
@@ -29,10 +29,6 @@ export class PlanState {
 
   get hookState(): string | undefined {
     return this.#cases.hookState;
-  }
-
-  planOf(key: ObjectKey): ObjectPlan | undefined {
-    return this.#entries.get(key)?.plan;
   }
 
   isOutdatedBy(look: Look): boolean {

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { put } from "../../base/collections.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { haveSameItems } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
@@ -238,8 +239,7 @@ class Selection<Value> {
       // A selector that reads more than its own object is never up to date.
       if (inputs.length > 0) this.#stale.add(key);
       if (dequal(value, this.#values.get(key))) continue;
-      if (value === undefined) this.#values.delete(key);
-      else this.#values.set(key, value);
+      put(this.#values, key, value);
       this.#sorted = undefined;
     }
     this.#sorted ??= new Map([...this.#values].toSorted(([a], [b]) => compareText(a, b)));

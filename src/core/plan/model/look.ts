@@ -15,7 +15,7 @@ import type { Manifest } from "../../manifest/manifest.ts";
 import type { JobEnd } from "../../object/job-end.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { idOf, labelOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey } from "../../object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import type { AllowRule, OwnershipRules } from "../../ownership/rules/allow-rules.ts";
 import type { IgnoreRule } from "../../released/ignore-rule.ts";
@@ -354,3 +354,13 @@ export interface NotedSources {
   readonly carried: string;
   readonly marks: RestartMarks;
 }
+
+/** The live object, if the snapshot shows one. */
+export function findLive(key: ObjectKey, { sightings }: Look): JsonObject | undefined {
+  const sighting = sightings.get(key);
+  return sighting?.kind === "present" ? sighting.object : undefined;
+}
+
+export const keysOf: (manifests: readonly Manifest[]) => ReadonlySet<ObjectKey> = memoize(
+  (manifests) => new Set(manifests.map(({ id }) => objectKey(id))),
+);

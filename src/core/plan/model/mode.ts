@@ -42,3 +42,8 @@ export function modeIn(body: JsonObject): Mode | undefined {
   const text = annotationOf(body, CONTROL_KEYS.mode);
   return text !== undefined && isMode(text) ? text : undefined;
 }
+
+/** What says so, as the end of a sentence about the mode. */
+export function originText({ origin }: ChosenMode): string {
+  return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];
+}

@@ -112,6 +112,8 @@ export interface PendingChange {
   readonly generated: readonly GeneratedField[];
 }
 
+export type Condition = Pick<ConditionStatus, "type" | "message">;
+
 /** The decision for one object. */
 export interface ObjectPlan {
   readonly ref: ObjectRef;
@@ -119,7 +121,7 @@ export interface ObjectPlan {
   readonly phase: Phase;
   readonly action: ObjectAction;
   readonly blockers: readonly Blocker[];
-  readonly conditions: readonly Pick<ConditionStatus, "type" | "message">[];
+  readonly conditions: readonly Condition[];
   readonly drifts: readonly PlannedDrift[];
   readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
   readonly appliedRevision: string;
@@ -250,4 +252,10 @@ export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[
   if (step.why === "recreate") return ["delete"];
   if (step.why === "release") return ["transfer"];
   return step.transfer.length > 0 ? ["transfer", "apply"] : ["apply"];
+}
+
+/** The first of the times that are known. */
+export function earliest(timesMs: readonly (number | undefined)[]): number | undefined {
+  const known = timesMs.filter((each) => each !== undefined);
+  return known.length === 0 ? undefined : known.reduce((a, b) => Math.min(a, b));
 }

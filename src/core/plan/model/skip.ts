@@ -2,10 +2,9 @@ import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { maskCredentials, shortText } from "../../base/masking.ts";
 import { parseTime } from "../../base/time.ts";
 import { attribute } from "../../drift/attribution.ts";
+import { findOwners, metadataPath } from "../../inventory/membership.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
-import { hasPath } from "../../ownership/fields/field-set.ts";
-import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 
 /** A person's word on a live object: hands off. */
 export interface Skip {
@@ -46,7 +45,7 @@ export function findSkip(
 ): SkipFinding {
   if (live === undefined) return NOTHING;
   const until = annotationOf(live, CONTROL_KEYS.skipUntil);
-  const labels = [CONTROL_KEYS.skip, ...rules.skipLabels].flatMap((key): readonly Written[] => {
+  const labels = [CONTROL_KEYS.skip, ...rules.skipLabels].flatMap((key) => {
     const value = labelOf(live, key);
     return value === undefined ? [] : [{ key, value }];
   });
@@ -69,11 +68,6 @@ export function findSkip(
   return { skip: found.skip, notes: [...notes, ...found.notes] };
 }
 
-interface Written {
-  readonly key: string;
-  readonly value: string;
-}
-
 function timeSkip(
   live: JsonObject,
   { label, until }: { readonly label: string; readonly until: string | undefined },
@@ -91,8 +85,6 @@ function timeSkip(
 }
 
 function setterOf(live: JsonObject, label: string): Pick<Skip, "by" | "at"> {
-  const path = ["metadata", "labels", label].map((name) => ({ kind: "field", name }) as const);
-  const owners = readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
-  const { manager, at } = attribute(owners);
+  const { manager, at } = attribute(findOwners(live, metadataPath("labels", label)));
   return { by: maskCredentials(manager), at };
 }

@@ -1,21 +1,17 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { metadataPath, ownEntryOf } from "../../inventory/membership.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { hasPath } from "../../ownership/fields/field-set.ts";
-import {
-  isOwnEntry,
-  readEntriesOf,
-  readManagerEntries,
-} from "../../ownership/fields/manager-entry.ts";
+import { readEntriesOf } from "../../ownership/fields/manager-entry.ts";
 import { isLetGo } from "../../ownership/release.ts";
 import {
   type EarlierManifest,
   type Look,
   manifestAtKey,
   type ObjectMemory,
-  type Sibling,
   type StackRules,
 } from "../model/look.ts";
 
@@ -39,6 +35,13 @@ export function findOwner(live: JsonObject, rules: StackRules): Owner {
   return { kind: "other", name: stack ?? partOf ?? "", partOf: partOf ?? "" };
 }
 
+/** An object as it is seen and remembered, with its owner. */
+export interface OwnedObject {
+  readonly live: JsonObject | undefined;
+  readonly owner: Owner;
+  readonly memory: ObjectMemory;
+}
+
 /**
  * Whether Git takes an object over from the stack that owns it now. `asking`: these commits have to be known first; `unheard`:
  * whether that stack still has it.
@@ -54,14 +57,9 @@ export type TakeOver =
  */
 export function findTakeOver(
   manifest: Manifest,
-  seen: {
-    readonly live: JsonObject | undefined;
-    readonly owner: Owner;
-    readonly memory: ObjectMemory;
-  },
+  { live, owner, memory }: OwnedObject,
   look: Look,
 ): TakeOver {
-  const { live, owner, memory } = seen;
   if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
   const move = findMove(manifest, owner.partOf, look);
   if (move !== "stays") return { kind: move };
@@ -89,18 +87,14 @@ function findMove(
   { rules, siblings, heard }: Look,
 ): "wanted" | "unheard" | "stays" {
   if (rules.earlierSets.has(partOf)) return "wanted";
-  const sibling = findSiblingOf(partOf, siblings);
+  // Objects of a stack that was renamed may carry its earlier name still.
+  const sibling = siblings.find(
+    (each) => each.applySetId === partOf || each.earlierSets.has(partOf),
+  );
   if (sibling === undefined) return "stays";
   const key = objectKey(id);
   if (sibling.keys?.has(key) === false) return "wanted";
   return heard.has(key) ? "stays" : "unheard";
-}
-
-/** Objects of a stack that was renamed may carry its earlier name still. */
-function findSiblingOf(partOf: string, siblings: readonly Sibling[]): Sibling | undefined {
-  return siblings.find(
-    ({ applySetId, earlierSets }) => applySetId === partOf || earlierSets.has(partOf),
-  );
 }
 
 function takeOverIn(manifest: Manifest): string | undefined {
@@ -125,8 +119,8 @@ export function findUnmarkedOwner(
   if (seen.memory.appliedRevision !== "") return undefined;
   const sibling = siblings.find(({ keys }) => keys?.has(seen.key) === true);
   if (sibling === undefined) return undefined;
-  const isApplied = readManagerEntries(seen.live).entries.some((entry) =>
-    [rules.manager, ...rules.renamedFrom].some((name) => isOwnEntry(entry, name)),
+  const isApplied = [rules.manager, ...rules.renamedFrom].some(
+    (name) => ownEntryOf(seen.live, name) !== undefined,
   );
   if (!isApplied || isLetGo(seen.live)) return undefined;
   return { kind: "other", name: sibling.name, partOf: sibling.applySetId };
@@ -188,7 +182,7 @@ function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefine
 function labelledBy(live: JsonObject): string | undefined {
   const label = labelOf(live, INSTANCE);
   if (label === undefined) return undefined;
-  const path = ["metadata", "labels", INSTANCE].map((name) => ({ kind: "field", name }) as const);
+  const path = metadataPath("labels", INSTANCE);
   const isArgos = readEntriesOf(live, ["argocd-controller"]).some(({ fields }) =>
     hasPath(fields, path),
   );

@@ -2,9 +2,9 @@ import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { maskCredentials, shortText } from "../../base/masking.ts";
 import { attribute } from "../../drift/attribution.ts";
 import type { FoundDrift } from "../../drift/context.ts";
+import { findOwners, metadataPath } from "../../inventory/membership.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
-import { hasPath } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { isLetGoMark } from "../../ownership/release.ts";
 import type { ObjectMemory, StackRules } from "../model/look.ts";
@@ -23,9 +23,7 @@ export interface RevertRequest {
   readonly by: string;
 }
 
-const PATH = ["metadata", "annotations", CONTROL_KEYS.revert].map(
-  (name) => ({ kind: "field", name }) as const,
-);
+const PATH = metadataPath("annotations", CONTROL_KEYS.revert);
 
 interface RevertScene {
   readonly rules: Pick<StackRules, "manager">;
@@ -45,8 +43,8 @@ export function findRevertRequest(
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
-  const owners = entries.filter(({ fields }) => hasPath(fields, PATH));
-  const by = maskCredentials(attribute(owners).manager);
+
+  const by = maskCredentials(attribute(findOwners(live, PATH)).manager);
   if (text === "all") return { scope: "all", fault: "", by };
   const others = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isLetGoMark(entry),

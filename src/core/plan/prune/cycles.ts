@@ -5,7 +5,7 @@ import { findComponents } from "../../graph/order/components.ts";
 import { nameCycles } from "../../graph/order/cycles.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Sibling } from "../model/look.ts";
-import type { LiveDependent } from "./dependents.ts";
+import type { Dependents } from "./dependents.ts";
 
 /** Orphans each of which depends on all others by some way: none can go first, so they go together. */
 export interface OrphanKnot {
@@ -23,7 +23,7 @@ export interface OrphanKnot {
  */
 export function findOrphanKnots(
   going: ReadonlyMap<ObjectKey, ObjectId>,
-  dependents: ReadonlyMap<ObjectKey, readonly LiveDependent[]>,
+  dependents: Dependents,
 ): ReadonlyMap<ObjectKey, OrphanKnot> {
   const edges = [...going].flatMap(([key, target]) =>
     (dependents.get(key) ?? [])
@@ -76,11 +76,7 @@ export function findKnotFirsts(own: Waiting, siblings: readonly Sibling[]): Read
 }
 
 /** What Git has there by now does not go, whatever its stack's last pass said. */
-function findWaiting({
-  keys,
-  waiting,
-  readings,
-}: Sibling): readonly [ObjectKey, readonly ObjectKey[]][] {
+function findWaiting({ keys, waiting, readings }: Sibling): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
   return [...waiting].filter(([key]) => !keys.has(key) && readings?.has(key) === true);
 }

@@ -8,10 +8,26 @@ import type { Manifest } from "../../manifest/manifest.ts";
 import { type Json, type JsonObject, listAt, objectAt } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+} from "../../object/object-id.ts";
 import type { PodTemplates } from "../../references/pod-specs.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
 import type { World } from "../context/world.ts";
+import { findLive } from "../model/look.ts";
+
+/** A member of the stack that Git no longer has. */
+export interface Orphan {
+  readonly key: ObjectKey;
+  readonly ref: ObjectRef;
+  readonly object: JsonObject;
+  /** Why it stays. */
+  readonly keep: string | undefined;
+}
 
 /** Somebody who depends on an orphan. */
 export interface LiveDependent {
@@ -23,9 +39,12 @@ export interface LiveDependent {
   readonly origin: string;
 }
 
+/** By orphan. */
+export type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
+
 /** Who depends on the orphans. */
 export interface LiveDependents {
-  readonly of: ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
+  readonly of: Dependents;
   /** What a live orphan says of its order cannot be read, so that nobody knows what it depends on. */
   readonly problem: string | undefined;
 }
@@ -36,7 +55,7 @@ export interface LiveDependents {
  */
 export function findLiveDependents(
   world: World,
-  orphans: ReadonlyMap<ObjectKey, { readonly object: JsonObject }>,
+  orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): LiveDependents {
   const { desired, rules, siblings } = world.look;
   const live = world.select(selectLive);
@@ -145,19 +164,12 @@ interface LiveObject extends GraphObject {
 
 /** Without the fields that a status update changes, none of which makes an edge. */
 function selectLive(key: ObjectKey, { look }: World): LiveObject | undefined {
-  const sighting = look.sightings.get(key);
-  if (sighting?.kind !== "present") return undefined;
-  const object = withoutForeignOrder(sighting.object, look.rules);
+  const live = findLive(key, look);
+  if (live === undefined) return undefined;
+  const object = withoutForeignOrder(live, look.rules);
   const metadata = { ...objectAt(object, "metadata"), resourceVersion: null, managedFields: null };
   const body = { ...object, metadata, status: null };
   return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
-}
-
-type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
-
-interface Orphan {
-  readonly key: ObjectKey;
-  readonly object: JsonObject;
 }
 
 /** Finalizers that the garbage collector removes. */

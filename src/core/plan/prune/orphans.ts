@@ -1,7 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { memoize } from "../../base/memoize.ts";
-import { isHookTask } from "../../manifest/hook-annotations.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
   annotationOf,
@@ -11,30 +10,21 @@ import {
   uidOf,
 } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, type ObjectRef } from "../../object/object-id.ts";
-import { ask, selectOrphan, type World } from "../context/world.ts";
+import { findEarlier, selectOrphan, type World } from "../context/world.ts";
 import { findStackBlockers } from "../gates/stacks.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
-import { manifestAtKey } from "../model/look.ts";
-import { type ChosenMode, chooseMode, modeIn } from "../model/mode.ts";
+import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
-import { findLiveDependents, waitForFinalizers } from "./dependents.ts";
+import { findLiveDependents, type Orphan, waitForFinalizers } from "./dependents.ts";
 import { findPruneBrake } from "./limit.ts";
 import { askOnce, findSiblingUse, findUnheard } from "./siblings.ts";
 import { findSuccessors, withoutMoving } from "./successors.ts";
 import { findUnreadableHold, holdUnreadable } from "./unreadable.ts";
 import { findHeldBehind, findUnsettled } from "./unsettled.ts";
 import { findOrphanWaits, type Needs } from "./waits.ts";
-
-interface Orphan {
-  readonly key: ObjectKey;
-  readonly ref: ObjectRef;
-  readonly object: JsonObject;
-  /** Why it stays. */
-  readonly keep: string | undefined;
-}
 
 interface PruneScene extends Needs {
   /** What hinders every delete. */
@@ -90,7 +80,7 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
             findHeldBehind(world, [...byKey.keys(), ...successors.values()]),
           )(orphan)
         : unsettled()(orphan),
-    brake: findBrake(going, world),
+    brake: findPruneBrake(going, world.look),
   };
 }
 
@@ -122,13 +112,6 @@ function selectWantedUid(key: ObjectKey, { cases }: World): string | undefined {
 }
 
 const toSet = memoize((uids: ReadonlyMap<ObjectKey, string>) => new Set(uids.values()));
-
-function findBrake(going: readonly Orphan[], { look }: World): string | undefined {
-  return findPruneBrake(
-    going.filter(({ object }) => !isTerminating(object) && !isHookTask(object)).length,
-    look,
-  );
-}
 
 /** Where something is not known. */
 function findStop({ look }: World): string | undefined {
@@ -223,29 +206,23 @@ function findStackHold(ref: ObjectRef, world: World): string | undefined {
 /** The members of a cycle are deleted together, so a use of one holds them all. */
 function findUnsettledUse(key: ObjectKey, scene: PruneScene): string | undefined {
   return membersOf(key, scene)
-    .flatMap((each) => scene.orphans.get(each) ?? [])
     .map(({ object }) => scene.unsettled(key, object))
     .find((reason) => reason !== undefined);
 }
 
 /** What was known of a kind before its lists were refused is good for holding alone: it, and those that go together with it. */
 function findUnlistable(key: ObjectKey, scene: PruneScene): string | undefined {
-  for (const each of membersOf(key, scene)) {
-    const kind = kindOf(each, scene);
+  for (const { ref } of membersOf(key, scene)) {
+    const kind = kindKey(ref.id);
     const reason = scene.world.look.unlistable.get(kind);
     if (reason !== undefined) return `no permission to list ${kind} (${reason})`;
   }
   return undefined;
 }
 
-function kindOf(key: ObjectKey, { orphans }: PruneScene): string {
-  const orphan = orphans.get(key);
-  return orphan === undefined ? "" : kindKey(orphan.ref.id);
-}
-
 /** It and those that go together with it. */
-function membersOf(key: ObjectKey, { knots }: PruneScene): readonly ObjectKey[] {
-  return knots.get(key)?.keys ?? [key];
+function membersOf(key: ObjectKey, { knots, orphans }: PruneScene): readonly Orphan[] {
+  return (knots.get(key)?.keys ?? [key]).flatMap((each) => orphans.get(each) ?? []);
 }
 
 function rememberOrphan(
@@ -270,24 +247,18 @@ function goingText(object: JsonObject): string {
 function findBackOff(key: ObjectKey, scene: PruneScene): string | undefined {
   const { memory, nowMs } = scene.world.look;
   for (const each of membersOf(key, scene)) {
-    const refused = memory.get(each)?.refused;
+    const refused = memory.get(each.key)?.refused;
     const isDelete = refused?.intentHash === DELETE_HASH;
     if (isDelete && nowMs < refused.retryAtMs) return refused.refusal.message;
   }
   return undefined;
 }
 
-interface KeptOrphan {
-  readonly key: ObjectKey;
-  readonly ref: ObjectRef;
-  readonly object: JsonObject;
-}
-
 /**
  * Why the mode keeps an orphan from being deleted; `undefined`: it is enforced. Git no longer has its annotation: what it said is
  * remembered, or read from the commit at which the object was last applied. Where nobody knows, kind and stack decide.
  */
-function explainKeptByMode(orphan: KeptOrphan, world: World): string | undefined {
+function explainKeptByMode(orphan: Omit<Orphan, "keep">, world: World): string | undefined {
   const { memory, rules } = world.look;
   const { id } = orphan.ref;
   const known = memory.get(orphan.key)?.ownMode;
@@ -299,11 +270,10 @@ function explainKeptByMode(orphan: KeptOrphan, world: World): string | undefined
   return keptByCommit(orphan, world);
 }
 
-function keptByCommit({ key, ref, object }: KeptOrphan, world: World): string | undefined {
+function keptByCommit({ ref, object }: Omit<Orphan, "keep">, world: World): string | undefined {
   const commit = annotationOf(object, CONTROL_KEYS.revision);
   if (commit === undefined) return undefined;
-  const manifest = world.look.earlier.get(manifestAtKey(key, commit));
-  if (manifest === undefined) ask(world, { ask: "manifest-at", ref, commit });
+  const manifest = findEarlier(ref, commit, world);
   if (manifest === undefined || manifest === "unreachable") {
     return `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
   }
@@ -311,8 +281,7 @@ function keptByCommit({ key, ref, object }: KeptOrphan, world: World): string | 
   return keptBy(chooseMode(ref.id, modeIn(manifest.body), world.look.rules));
 }
 
-const ORIGINS = { object: " (set by annotation)", kind: " (set for its kind)", stack: "" } as const;
-
-function keptBy({ mode, origin }: ChosenMode): string | undefined {
-  return mode === "enforce" ? undefined : `mode ${mode}${ORIGINS[origin]} disables pruning`;
+function keptBy(chosen: ChosenMode): string | undefined {
+  if (chosen.mode === "enforce") return undefined;
+  return `mode ${chosen.mode}${originText(chosen)} disables pruning`;
 }

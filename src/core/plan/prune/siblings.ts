@@ -5,18 +5,14 @@ import { indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
-import {
-  type ObjectId,
-  type ObjectKey,
-  type ObjectRef,
-  objectKey,
-} from "../../object/object-id.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../object/object-id.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
 import { ask, type World } from "../context/world.ts";
 import { type Hearing, isOfSibling, type Look, type Sibling } from "../model/look.ts";
+import type { Orphan } from "./dependents.ts";
 
 /** A live object of another stack that uses an orphan, or may do so. */
 export interface SiblingUse {
@@ -25,11 +21,6 @@ export interface SiblingUse {
   readonly stack: string;
   /** What the orphan waits for. */
   readonly reason: string;
-}
-
-interface Orphan {
-  readonly ref: { readonly id: ObjectId };
-  readonly object: JsonObject;
 }
 
 /**

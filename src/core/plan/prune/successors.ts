@@ -1,11 +1,11 @@
-import { isJsonEqual, type JsonObject } from "../../object/json.ts";
+import { isJsonEqual } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { probeRecreation } from "../apply/recreate.ts";
-import { type World } from "../context/world.ts";
+import type { World } from "../context/world.ts";
 import { withoutHeld } from "../desired/request-body.ts";
-import { type ObjectPlan } from "../model/plan.ts";
-import { type LiveDependent } from "./dependents.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import type { Dependents, Orphan } from "./dependents.ts";
 import { findHeldBehind } from "./unsettled.ts";
 
 /**
@@ -13,7 +13,7 @@ import { findHeldBehind } from "./unsettled.ts";
  * Whatever moves from the old one to the new one is held until the old one is gone, so it must not hold that delete.
  */
 export function findSuccessors(
-  going: readonly { readonly key: ObjectKey; readonly object: JsonObject }[],
+  going: readonly Orphan[],
   world: World,
 ): ReadonlyMap<ObjectKey, ObjectKey> {
   const services = going.filter(({ object }) => kindKey(idOf(object)) === "Service");
@@ -45,10 +45,10 @@ function isRejectedService({ ref, refusal, blockers, mode }: ObjectPlan): boolea
 
 /** Leaves out the live references whose removal waits for the orphan's successor. */
 export function withoutMoving(
-  dependents: ReadonlyMap<ObjectKey, readonly LiveDependent[]>,
+  dependents: Dependents,
   successors: ReadonlyMap<ObjectKey, ObjectKey>,
   world: World,
-): ReadonlyMap<ObjectKey, readonly LiveDependent[]> {
+): Dependents {
   const result = new Map(dependents);
   for (const [orphan, successor] of successors) {
     const moving = new Set(

@@ -15,8 +15,7 @@ import { isObserved } from "../../rollout/observed-generation.ts";
 import { isFinished } from "../../rollout/pods/owned.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
-import { ask, isFresh, restsAsItIs, type World } from "../context/world.ts";
-import { manifestAtKey } from "../model/look.ts";
+import { ask, findEarlier, isFresh, restsAsItIs, type World } from "../context/world.ts";
 import { isBlocked, type ObjectPlan } from "../model/plan.ts";
 import { USED_BY_PODS } from "./siblings.ts";
 
@@ -150,8 +149,7 @@ function mayUseOrphan(resource: ObjectPlan, orphan: JsonObject, world: World): b
 function namedEarlier({ ref }: ObjectPlan, orphan: JsonObject, world: World): boolean {
   const commit = annotationOf(orphan, CONTROL_KEYS.revision);
   if (commit === undefined) return false;
-  const earlier = world.look.earlier.get(manifestAtKey(objectKey(ref.id), commit, undefined));
-  if (earlier === undefined) ask(world, { ask: "manifest-at", ref, commit });
+  const earlier = findEarlier(ref, commit, world);
   if (earlier === undefined || earlier === "unreachable") return true;
   return earlier !== "lost" && namesIn(earlier.body).has(idOf(orphan).name);
 }

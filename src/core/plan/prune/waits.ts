@@ -1,9 +1,8 @@
 import { compareText } from "../../base/text.ts";
-import type { JsonObject } from "../../object/json.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { World } from "../context/world.ts";
 import type { OrphanKnot } from "./cycles.ts";
-import type { LiveDependent } from "./dependents.ts";
+import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
 import type { SiblingUse } from "./siblings.ts";
 
 /** Objects that are named in one reason. */
@@ -12,16 +11,9 @@ const WAITS_MAX = 5;
 /** Who may need an orphan. */
 export interface Needs {
   readonly world: World;
-  /** All orphans; `keep`: why it stays. */
-  readonly orphans: ReadonlyMap<
-    ObjectKey,
-    {
-      readonly ref: { readonly id: ObjectId };
-      readonly object: JsonObject;
-      readonly keep: string | undefined;
-    }
-  >;
-  readonly dependents: ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
+  /** All orphans. */
+  readonly orphans: ReadonlyMap<ObjectKey, Orphan>;
+  readonly dependents: Dependents;
   readonly uses: ReadonlyMap<ObjectKey, readonly SiblingUse[]>;
   readonly knots: ReadonlyMap<ObjectKey, OrphanKnot>;
 }
@@ -61,16 +53,12 @@ export function findOrphanWaits(key: ObjectKey, needs: Needs): OrphanWait | unde
     knot === undefined ? [] : [`will be pruned with the rest of the dependency cycle ${knot.text}`];
   return {
     reason: [...goes, ...all.slice(0, WAITS_MAX), ...more].join("; "),
-    behind: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(isNamed),
+    behind: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(Boolean),
     waits: [...new Set(found.map(({ by }) => by))],
   };
 }
 
 type Wait = Pick<SiblingUse, "by" | "reason">;
-
-function isNamed(stack: string): boolean {
-  return stack !== "";
-}
 
 function waitFor({ id, isInGit, origin }: LiveDependent, needs: Needs): string | undefined {
   const key = objectKey(id);

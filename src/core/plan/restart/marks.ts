@@ -16,7 +16,12 @@ import { findSources } from "../../restart/sources.ts";
 import { restsByStrategy } from "../../rollout/health/update-strategy.ts";
 import type { World } from "../context/world.ts";
 import { type Intent, markIntent } from "../desired/intent.ts";
-import { isOtherThan, type LastApplied, type ObjectCase } from "../desired/object-case.ts";
+import {
+  isCarrying,
+  isOtherThan,
+  type LastApplied,
+  type ObjectCase,
+} from "../desired/object-case.ts";
 import type { RestartCase } from "../desired/restart-case.ts";
 import type { NotedSources } from "../model/look.ts";
 import { phaseOfRollout } from "../result/phase.ts";
@@ -93,21 +98,12 @@ function observeSources(marking: Marking, { decided }: Timing, world: World): Ma
   const { item, seen } = marking;
   if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return decided;
   const known = recallSources(item.memory.notedSources, marking.present);
-  return decide(
-    marking,
-    seen.map(({ now }) => now),
-    { known, world },
-  );
+  const sources = seen.map(({ now }) => now);
+  return decide(marking, sources, known, world);
 }
 
-interface Timing {
+interface Timing extends Pick<RestartCase, "isAlone" | keyof typeof NOT_DUE> {
   readonly decided: MarkDecision;
-  /** Git changes nothing of it. */
-  readonly isAlone: boolean;
-  readonly dueAtMs: number | undefined;
-  readonly isDue: boolean;
-  readonly waitsForRollout: boolean;
-  readonly putOffUntilMs: number | undefined;
 }
 
 const NOT_DUE = {
@@ -122,7 +118,7 @@ function findTiming(marking: Marking, world: World): Timing {
   const { item, seen } = marking;
   const isAlone = isGitUnchanged(item);
   const sources = seen.map(({ now, foreseen }) => (isAlone ? now : (foreseen ?? now)));
-  const decided = decide(marking, sources, { known: findKnown(marking), world });
+  const decided = decide(marking, sources, findKnown(marking), world);
   const { isOnlyLook = false, nowMs, rules } = world.look;
   const known = { decided, isAlone, ...NOT_DUE };
   if (decided.changed.length === 0) return known;
@@ -184,7 +180,8 @@ function findRecord(last: LastApplied, noted: LastApplied): Intent | undefined {
 function decide(
   { item, template, labelOnly }: Marking,
   sources: readonly Source[],
-  { known, world: { look } }: { readonly known: RestartMarks | undefined; readonly world: World },
+  known: RestartMarks | undefined,
+  { look }: World,
 ): MarkDecision {
   return decideMarks(sources, {
     present: known,
@@ -209,7 +206,7 @@ function findMissing({ item, present, seen }: Marking, { look }: World): readonl
 function findForeseen(marking: Marking, world: World): readonly ObjectKey[] {
   const ahead = marking.seen.flatMap(({ foreseen }) => foreseen ?? []);
   if (ahead.length === 0) return [];
-  const { changed } = decide(marking, ahead, { known: findKnown(marking), world });
+  const { changed } = decide(marking, ahead, findKnown(marking), world);
   return keysOf(marking.item, changed);
 }
 
@@ -230,9 +227,7 @@ function markLast(
 }
 
 function isGitUnchanged({ lastApplied, live, wanted }: ObjectCase): boolean {
-  return (
-    live !== undefined && lastApplied.kind === "known" && lastApplied.intent.hash === wanted.hash
-  );
+  return live !== undefined && isCarrying(lastApplied, wanted);
 }
 
 function isTemplateChanging(item: ObjectCase, template: readonly string[]): boolean {

@@ -62,8 +62,7 @@ function findRollingInTheWay(item: ObjectCase, world: World): readonly ObjectKey
 
 /** Time can turn a rollout into a stall, or end the wait for a first status, but cannot start a rollout. */
 function selectRolling(key: ObjectKey, world: World): true | undefined {
-  const item = world.cases.get(key);
-  const phase = item && phaseOfGiven(item, world);
+  const phase = phaseOfGiven(key, world);
   return phase === undefined || phase === "Ready" ? undefined : true;
 }
 
@@ -71,17 +70,18 @@ function selectRolling(key: ObjectKey, world: World): true | undefined {
 function findRolling(world: World): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
   return new Map(
     [...world.select(selectRolling).keys()].flatMap((key) => {
-      const item = world.cases.get(key);
-      const phase = item && phaseOfGiven(item, world);
+      const phase = phaseOfGiven(key, world);
       if (phase === undefined || phase === "Ready") return [];
       return [[key, phase === "Stalled" ? "stalled" : "moves"] as const];
     }),
   );
 }
 
-function phaseOfGiven(item: ObjectCase, world: World): Phase | undefined {
+function phaseOfGiven(key: ObjectKey, world: World): Phase | undefined {
+  const item = world.cases.get(key);
+  if (item === undefined) return undefined;
   const { manager, renamedFrom, restarts } = world.look.rules;
-  const { key, live, manifest } = item;
+  const { live, manifest } = item;
   const template = templateOf(manifest.id, restarts);
   const reading = world.look.readings.get(key);
   if (template === undefined || live === undefined || reading === undefined) return undefined;

@@ -35,21 +35,15 @@ export function findSource(used: UsedSource, user: User, world: World): SeenSour
   const { kind, name, isOptional } = used;
   const id = sourceId(used, user.item.manifest.id.namespace);
   const source = { kind, name, isOptional, slot: slotOnce(used, world.look.digest) };
-  const state = findState(used, { ...user, id }, world);
+  const now = { ...source, state: findState(used, id, user, world) };
   const step = world.decided.get(objectKey(id))?.step;
-  if (step === undefined || isBeside(step)) {
-    return { now: { ...source, state }, foreseen: undefined, isOpen: false };
-  }
+  if (step === undefined || isBeside(step)) return { now, foreseen: undefined, isOpen: false };
   const ahead = foresee(step, world);
-  const isWatched = ahead !== undefined && watches(ahead, user.item, world);
-  const next: SourceState = isWatched
+  if (ahead === undefined) return { now, foreseen: undefined, isOpen: true };
+  const next: SourceState = watches(ahead, user.item, world)
     ? { kind: "present", object: ahead, isLive: false }
     : { kind: "unwatched" };
-  return {
-    now: { ...source, state },
-    foreseen: ahead === undefined ? undefined : { ...source, state: next },
-    isOpen: ahead === undefined,
-  };
+  return { now, foreseen: { ...source, state: next }, isOpen: false };
 }
 
 /** What the server said a write makes of it; of a create that it was not asked about, what Git says. */
@@ -60,24 +54,20 @@ function foresee(step: WriteStep, { look }: World): JsonObject | undefined {
   return step.live === undefined ? step.intent : undefined;
 }
 
-function findState(
-  used: UsedSource,
-  user: User & { readonly id: ObjectId },
-  world: World,
-): SourceState {
+function findState(used: UsedSource, id: ObjectId, user: User, world: World): SourceState {
   const { rules, sources } = world.look;
   if (rules.restarts.watch === "off" || restartChoice(user.item.manifest.body) === "off") {
     return { kind: "unwatched" };
   }
   if (sources?.keys === undefined) return { kind: "unknown" };
-  const key = objectKey(user.id);
+  const key = objectKey(id);
   const read = sources.read.get(key);
   const followed = findFollowed(key, world);
   // A refused read says nothing against what is followed.
   const isHeard = read?.isFresh === true && read.sighting.kind !== "unreadable";
   if (followed !== undefined && !isHeard) return watched(followed, user.item, world);
   return read === undefined
-    ? stateOfSilence(used, user, world)
+    ? stateOfSilence(used, id, user, world)
     : stateOfRead(read.sighting, user.item, world);
 }
 
@@ -87,16 +77,12 @@ function findFollowed(key: ObjectKey, { cases, look }: World): JsonObject | unde
 }
 
 /** No list shows it: a list of all says that it is gone, one by label says nothing. */
-function stateOfSilence(
-  used: UsedSource,
-  user: User & { readonly id: ObjectId },
-  world: World,
-): SourceState {
+function stateOfSilence(used: UsedSource, id: ObjectId, user: User, world: World): SourceState {
   const { rules, sources } = world.look;
-  if (sources?.lists.get(listKey(user.id)) !== "") return { kind: "unknown" };
+  if (sources?.lists.get(listKey(id)) !== "") return { kind: "unknown" };
   if (rules.restarts.watch === "all") return { kind: "absent" };
   if (isWorthAsking(used, user, world)) {
-    ask(world, { ask: "source", ref: { id: user.id, apiVersion: "v1" } });
+    ask(world, { ask: "source", ref: { id, apiVersion: "v1" } });
   }
   return { kind: "unknown" };
 }

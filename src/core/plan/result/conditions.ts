@@ -1,7 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
 import { shortCommit } from "../../base/text.ts";
-import type { ConditionStatus } from "../../documents/status-document.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
@@ -12,13 +11,11 @@ import { carriesWanted } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { findReverted, isRevertAsked, scopeOf } from "../drift/revert.ts";
 import { LOST_RACES_MAX, type Look, type StackRules } from "../model/look.ts";
-import { isBeside } from "../model/plan.ts";
+import { type Condition, isBeside } from "../model/plan.ts";
 import { findKeepingFault } from "../policy/keep.ts";
 import { findOtherAgent } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import { describeRestart } from "./restarts.ts";
-
-type Condition = Pick<ConditionStatus, "type" | "message">;
 
 /** What is to be known of an object beside its phase. */
 export function describeConditions(
@@ -90,10 +87,14 @@ function unprotectedConditions(
   return [{ type: "Unprotected", message }];
 }
 
+/** Why a request that stands on the live object is not answered in this pass, or that it is, in words. */
 function requestConditions(item: ObjectCase, decision: Decision): readonly Condition[] {
-  if (item.mode.mode === "off") return [];
-  const message = explainRequest(item, decision);
-  return message === undefined ? [] : [{ type: "RevertRequested", message }];
+  const { mode, request } = item;
+  if (mode.mode === "off" || request?.scope === undefined) return [];
+  const who = request.by === "" ? "somebody" : request.by;
+  const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
+  const message = `${who} requested a revert of ${what}: ${outcomeOf(item, decision)}`;
+  return [{ type: "RevertRequested", message }];
 }
 
 /** A word of ours that is not understood must not look as if it were heeded. */
@@ -139,12 +140,8 @@ function driftConditions(decision: Decision): readonly Condition[] {
   const [first] = values;
   if (first === undefined) return [];
   const more = values.length > 1 ? ` and ${values.length - 1} more` : "";
-  return [
-    {
-      type: "Drifted",
-      message: `${readablePath(first.drift.path)} is ${first.drift.class}${more}`,
-    },
-  ];
+  const message = `${readablePath(first.drift.path)} is ${first.drift.class}${more}`;
+  return [{ type: "Drifted", message }];
 }
 
 /**
@@ -163,16 +160,6 @@ function isAnswered(item: ObjectCase, { drift, step }: Decision): boolean {
   // Nobody knows what there would be to go back to, or whether anything differs.
   const isKnown = item.lastApplied.kind === "known" && drift.refusal === undefined;
   return isKnown && !drift.isUnsettled && findReverted(drift, scopeOf(item)).length === 0;
-}
-
-/** Why a request that stands on the live object is not answered in this pass, or that it is, in words. */
-function explainRequest(item: ObjectCase, decision: Decision): string | undefined {
-  const { request } = item;
-  if (request?.scope === undefined) return undefined;
-  const who = request.by === "" ? "somebody" : request.by;
-  const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
-  const asks = `${who} requested a revert of ${what}`;
-  return `${asks}: ${outcomeOf(item, decision)}`;
 }
 
 function outcomeOf(item: ObjectCase, decision: Decision): string {
@@ -198,9 +185,7 @@ const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
  * What somebody wrote on the live object under a key of ours and what says nothing as it stands there, each in words with what is
  * expected. None of it is drift, so nothing else would ever tell. Skips have notes of their own (`findSkip`).
  */
-function findMisread(
-  item: Pick<ObjectCase, "live" | "manifest" | "lastApplied" | "request" | "isOwnedByOther">,
-): readonly string[] {
+function findMisread(item: ObjectCase): readonly string[] {
   const { live, request, isOwnedByOther } = item;
   if (live === undefined || isOwnedByOther) return [];
   const fault = request?.fault ?? "";
@@ -213,10 +198,7 @@ function findMisread(
   ];
 }
 
-function findGitOnly(
-  { manifest, lastApplied }: Pick<ObjectCase, "manifest" | "lastApplied">,
-  live: JsonObject,
-): readonly string[] {
+function findGitOnly({ manifest, lastApplied }: ObjectCase, live: JsonObject): readonly string[] {
   // What an earlier commit of ours says there is not known.
   if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
   const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.intent.body] : [])];

@@ -1,6 +1,5 @@
 import { showText } from "../../base/masking.ts";
 import { showPath } from "../../documents/redaction.ts";
-import type { ConditionStatus } from "../../documents/status-document.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
 import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
@@ -11,10 +10,16 @@ import { isPersonLike } from "../../ownership/rules/field-managers.ts";
 import { isLeftAlone } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { isToRevert } from "../drift/detection.ts";
-import { nameDrift } from "../drift/fights.ts";
+import { missingDrift, nameDrift } from "../drift/fights.ts";
 import { findLeftPlaces } from "../drift/revert.ts";
 import { LOST_RACES_MAX, type Look, type ObjectMemory } from "../model/look.ts";
-import { isBeside, type PlannedDrift, type WriteStep } from "../model/plan.ts";
+import {
+  type Condition,
+  earliest,
+  isBeside,
+  type PlannedDrift,
+  type WriteStep,
+} from "../model/plan.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
 import { rollsPods } from "./pod-replacement.ts";
@@ -38,18 +43,7 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
   const isGone = item.sighting?.kind === "absent";
   const isOver = item.ended !== undefined;
   if (!isGone || isOver || item.lastApplied.kind === "none") return [...found, ...stays];
-  const missing: Drift = {
-    id: item.manifest.id,
-    class: "missing",
-    path: "",
-    desired: undefined,
-    live: undefined,
-    manager: "",
-    operation: "",
-    at: "",
-    attribution: "unknown",
-    sharedWith: [],
-  };
+  const missing = missingDrift(item.manifest.id);
   return [plannedDrift(missing, actionOfMissing(decision, item), item), ...found];
 }
 
@@ -150,7 +144,7 @@ function isTakenBack(found: FoundDrift, { step, scope }: Decision): boolean {
 
 /** What the fights for one object mean for its plan. */
 interface FightDescription {
-  readonly conditions: readonly Pick<ConditionStatus, "type" | "message">[];
+  readonly conditions: readonly Condition[];
   /** When time alone changes something. */
   readonly lookAgainAtMs: number | undefined;
   readonly learned: ObjectMemory["fights"];
@@ -170,20 +164,14 @@ export function describeFight(item: ObjectCase, decision: Decision, look: Look):
   const listed = listFights(learned, { rules: rules.fights, nowMs, left });
   const contested = listed.filter((each) => each.isContested);
   const isWaiting = decision.step === undefined && decision.fight?.isHeldOff === true;
-  const times = [
-    ...(isWaiting ? [decision.fight.time.atMs] : []),
-    ...contested.map(({ endsMs }) => endsMs),
-  ].flatMap((each) => each ?? []);
+  const revertAtMs = isWaiting ? decision.fight.time.atMs : undefined;
+  const messages = [...fightMessage(contested), ...raceMessage(memory)];
   return {
-    conditions: conditionOf([...fightMessage(contested), ...raceMessage(memory)]),
-    lookAgainAtMs: times.length === 0 ? undefined : Math.min(...times),
+    conditions: messages.length === 0 ? [] : [{ type: "Contested", message: messages.join("; ") }],
+    lookAgainAtMs: earliest([revertAtMs, ...contested.map(({ endsMs }) => endsMs)]),
     learned,
     left,
   };
-}
-
-function conditionOf(messages: readonly string[]): FightDescription["conditions"] {
-  return messages.length === 0 ? [] : [{ type: "Contested", message: messages.join("; ") }];
 }
 
 function fightMessage(contested: readonly ListedFight[]): readonly string[] {

@@ -1,7 +1,7 @@
 import { findUnadoptable } from "../../adopt/eligibility.ts";
 import type { ObjectAction } from "../../documents/status-document.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
-import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
+import { appliedDigestOf } from "../../inputs/render-digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isTerminating, uidOf } from "../../object/live-object.ts";
@@ -10,13 +10,14 @@ import { standingOf } from "../../ownership/rules/allow-rules.ts";
 import { readVersions, type VersionReading } from "../../rollout/versions/running.ts";
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
-import { type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
+import { holdsSecrets, type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
 import { bodyToTry } from "../desired/request-body.ts";
 import { learnReceiptKind } from "../drift/receipt.ts";
 import { isWritable } from "../drift/revert.ts";
 import type { Look, ObjectMemory, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
 import {
+  earliest,
   isBeside,
   type ObjectPlan,
   type PendingChange,
@@ -65,7 +66,10 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
     ),
     restartsPods: rolls,
     pending: findPendingChange(item, decision, world.look),
-    version: describeVersions(item, versions, rules),
+    version: {
+      declared: declaredVersion(item.manifest.body, rules.versionPaths),
+      running: versions?.running ?? [],
+    },
     appliedRevision: appliedRevisionOf(item, rules),
     takesOver: takeOverFrom(item, decision, rules),
     refusal: decision.refusal,
@@ -83,13 +87,9 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
   };
 }
 
-function markSensitive(
-  planned: PlannedDrift,
-  { manifest, live, memory }: ObjectCase,
-): PlannedDrift {
-  return isSensitive(manifest.digest, appliedDigestOf(live), memory.appliedDigest)
-    ? { ...planned, drift: { ...planned.drift, isSensitive: true } }
-    : planned;
+function markSensitive(planned: PlannedDrift, item: ObjectCase): PlannedDrift {
+  if (!holdsSecrets(item)) return planned;
+  return { ...planned, drift: { ...planned.drift, isSensitive: true } };
 }
 
 function findLookAgain(
@@ -109,17 +109,6 @@ function versionsOf(item: ObjectCase, { look }: World): VersionReading | undefin
   return readVersions(reading, { paths: look.rules.versionPaths, trust: "status" });
 }
 
-function describeVersions(
-  { manifest }: ObjectCase,
-  versions: VersionReading | undefined,
-  { versionPaths }: StackRules,
-): ObjectPlan["version"] {
-  return {
-    declared: declaredVersion(manifest.body, versionPaths),
-    running: versions?.running ?? [],
-  };
-}
-
 /** What this look taught. */
 function learnLook(
   item: ObjectCase,
@@ -127,21 +116,22 @@ function learnLook(
   timed: Pick<ObjectMemory, "progress" | "fights" | "restarts">,
   { rules, nowMs }: Look,
 ): ObjectMemory {
+  const lasting = lastingOf(item);
   return {
     ...item.memory,
+    ...timed,
     verified: decision.drift.verified,
     receipt: learnReceiptKind(item, decision.drift),
-    uid: uidOfLasting(item),
-    appliedDigest: appliedDigestOf(lastingOf(item)) ?? item.memory.appliedDigest,
+    uid: lasting === undefined ? item.memory.uid : uidOf(lasting),
+    appliedDigest: appliedDigestOf(lasting) ?? item.memory.appliedDigest,
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.memory.preflight,
-    progress: timed.progress,
+
     ended: rememberEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
     heardRevert: typeof item.request?.scope === "object" ? item.request.scope.manager : "",
     refused: decision.refusal === undefined ? undefined : item.memory.refused,
-    fights: timed.fights,
-    restarts: timed.restarts,
+
     sourcesChangedAtMs: findChangeTime(item, nowMs),
     notedSources: item.restart.noted,
   };
@@ -150,11 +140,6 @@ function learnLook(
 /** Since when sources differ from what the pods know. */
 function findChangeTime({ memory, restart }: ObjectCase, nowMs: number): number | undefined {
   return restart.changed.length === 0 ? undefined : (memory.sourcesChangedAtMs ?? nowMs);
-}
-
-function earliest(times: readonly (number | undefined)[]): number | undefined {
-  const known = times.flatMap((each) => each ?? []);
-  return known.length === 0 ? undefined : Math.min(...known);
 }
 
 function chooseAction(item: ObjectCase, decision: Decision): ObjectAction {
@@ -200,11 +185,6 @@ function lastingOf({ live, owner }: ObjectCase): JsonObject | undefined {
   return live === undefined || owner.kind !== "ours" || isTerminating(live) ? undefined : live;
 }
 
-function uidOfLasting(item: ObjectCase): string {
-  const live = lastingOf(item);
-  return live === undefined ? item.memory.uid : uidOf(live);
-}
-
 /** Who owned an object that this sync writes for the first time. */
 function takeOverFrom(item: ObjectCase, decision: Decision, rules: StackRules): readonly string[] {
   if (item.live === undefined || item.owner.kind === "ours" || decision.step === undefined) {
@@ -244,17 +224,12 @@ function findPendingChange(
   return {
     step: step && {
       ...step,
-      intent: bodyToTry(item, {
-        ...item.wanted,
-        body: step.intent,
-        created: step.intent,
-        expected: step.expected,
-      }),
+      intent: bodyToTry(item, { body: step.intent, created: step.intent, expected: step.expected }),
     },
     live,
     applied: lastApplied.kind === "known" ? lastApplied.intent.body : undefined,
     wanted: item.wanted.body,
-    isSensitive: isSensitive(manifest.digest, appliedDigestOf(live), item.memory.appliedDigest),
+    isSensitive: holdsSecrets(item),
     generated: manifest.rendering?.generated ?? [],
   };
 }

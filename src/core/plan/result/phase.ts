@@ -1,18 +1,17 @@
-import type { ConditionStatus, Phase } from "../../documents/status-document.ts";
+import type { Phase } from "../../documents/status-document.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
-import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { assessProgress } from "../../rollout/health/progress.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import { hasStatus } from "../../rollout/status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
-import { findParty, type World } from "../context/world.ts";
+import { assessAsItIs, type World } from "../context/world.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectMemory } from "../model/look.ts";
-import { isOfNoChange } from "../model/plan.ts";
+import { type Condition, isOfNoChange } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
 
 /** How long a kind that never writes status stays `ApplyingChanges` before it counts as `Ready` with `HealthUnknown`. */
@@ -23,7 +22,7 @@ const NO_CONTROLLER =
 export interface PhaseDecision {
   readonly phase: Phase;
   readonly cause: StallCause | undefined;
-  readonly conditions: readonly Pick<ConditionStatus, "type" | "message">[];
+  readonly conditions: readonly Condition[];
   readonly progress: ObjectMemory["progress"];
   /** When time alone may change the phase. */
   readonly lookAgainAtMs: number | undefined;
@@ -31,11 +30,8 @@ export interface PhaseDecision {
 
 /** The phase of an object, as people read it. A held object never stalls; only one that was applied and stands still. */
 export function choosePhase(item: ObjectCase, decision: Decision, world: World): PhaseDecision {
-  if (item.ended !== undefined && !decision.isSkipped) return endedPhase(item.ended);
-  return decision.isSkipped ? still("Skipped") : phaseOfDecision(item, decision, world);
-}
-
-function phaseOfDecision(item: ObjectCase, decision: Decision, world: World): PhaseDecision {
+  if (decision.isSkipped) return still("Skipped");
+  if (item.ended !== undefined) return endedPhase(item.ended);
   if (decision.refusal !== undefined) return refusedPhase(decision.refusal);
   if (decision.blockers.length > 0) return still("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return still("Pending");
@@ -73,23 +69,21 @@ export function phaseOfRollout(
   world: World,
 ): PhaseDecision {
   const { nowMs, rules } = world.look;
-  const options = { paths: rules.versionPaths, trust: "status" } as const;
-  const party = {
-    ...findParty(world, item.manifest.id),
-    change: "none",
-    isDrifted: false,
-  } as const;
-  const verdict = assessRolledOut(party, options);
+  const verdict = assessAsItIs(item.manifest.id, world);
   if (verdict.kind === "ok") {
     return still(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
-  const fingerprint = assessProgress(reading, options);
+  const fingerprint = assessProgress(reading, { paths: rules.versionPaths, trust: "status" });
   const known = item.memory.progress;
   const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
   const progress = { fingerprint, sinceMs };
   if (isHealthUnknown(reading)) {
+    const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;
+    if (nowMs < graceEndsAtMs) {
+      return { ...still("ApplyingChanges"), progress, lookAgainAtMs: graceEndsAtMs };
+    }
     const message = hasStatus(reading.object) ? verdict.message : NO_CONTROLLER;
-    return unknownHealth({ progress, nowMs, message });
+    return { ...still("Ready"), progress, conditions: [{ type: "HealthUnknown", message }] };
   }
   const deadlineMs = sinceMs + rules.progressDeadlineMs;
   const isStalled = verdict.kind === "failed" || nowMs >= deadlineMs;
@@ -98,31 +92,10 @@ export function phaseOfRollout(
     : { ...still("ApplyingChanges"), progress, lookAgainAtMs: deadlineMs };
 }
 
-function unknownHealth(seen: {
-  readonly progress: NonNullable<ObjectMemory["progress"]>;
-  readonly nowMs: number;
-  readonly message: string;
-}): PhaseDecision {
-  const graceEndsAtMs = seen.progress.sinceMs + HEALTH_GRACE_MS;
-  if (seen.nowMs < graceEndsAtMs) {
-    const { progress } = seen;
-    return { ...still("ApplyingChanges"), progress, lookAgainAtMs: graceEndsAtMs };
-  }
-  return {
-    ...still("Ready"),
-    progress: seen.progress,
-    conditions: [{ type: "HealthUnknown", message: seen.message }],
-  };
-}
-
-function causeOf(verdict: Verdict, reading: RolloutReading): StallCause {
+function causeOf(verdict: Exclude<Verdict, { kind: "ok" }>, reading: RolloutReading): StallCause {
   const found = findStallCause(reading);
   if (found !== undefined) return found;
   if (verdict.kind === "failed" && verdict.cause !== undefined) return verdict.cause;
-  const message = verdict.kind === "ok" ? "" : verdict.message;
-  return {
-    pod: "",
-    reason: verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded",
-    message,
-  };
+  const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
+  return { pod: "", reason, message: verdict.message };
 }

@@ -1,6 +1,5 @@
 import { countText } from "../../base/text.ts";
 import { formatTime } from "../../base/time.ts";
-import type { ConditionStatus } from "../../documents/status-document.ts";
 import {
   listSlowed,
   noteChanged,
@@ -10,6 +9,7 @@ import {
 } from "../../restart/rate-limit.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look } from "../model/look.ts";
+import { type Condition, earliest } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
 
 /** That its pods are to restart because a source changed, and what that waits for. */
@@ -17,7 +17,7 @@ export function describeRestart(
   { mode, restart }: ObjectCase,
   decision: Decision,
   { isSuspended = false }: Pick<Look, "isSuspended">,
-): readonly Pick<ConditionStatus, "type" | "message">[] {
+): readonly Condition[] {
   const names = restart.changed.length > 0 ? restart.changed : restart.foreseen;
   if (names.length === 0) return [];
   const why = `${listNames(names)} changed`;
@@ -57,7 +57,7 @@ function explainTime(
 
 /** What it means for a workload's plan that its sources change too often. */
 interface PaceDescription {
-  readonly conditions: readonly Pick<ConditionStatus, "type" | "message">[];
+  readonly conditions: readonly Condition[];
   /** When time alone changes something. */
   readonly lookAgainAtMs: number | undefined;
   readonly learned: RestartPace;
@@ -71,12 +71,8 @@ export function describePace(
   const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
   const learned = noteChanged(memory.restarts, restart.changed, at);
   const slowed = listSlowed(learned, at);
-  const ends = slowed.flatMap(({ endsMs }) => endsMs ?? []);
-  return {
-    conditions: conditionOf(slowed),
-    lookAgainAtMs: ends.length === 0 ? undefined : Math.min(...ends),
-    learned,
-  };
+  const lookAgainAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
+  return { conditions: conditionOf(slowed), lookAgainAtMs, learned };
 }
 
 function conditionOf([first, ...others]: readonly SlowedSource[]): PaceDescription["conditions"] {

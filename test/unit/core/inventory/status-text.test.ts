@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
 import {
   isSameStatusText,
-  parseStatusText,
+  readStatus,
   renderStatusText,
 } from "../../../../src/core/inventory/status-text.ts";
 import {
@@ -22,7 +22,7 @@ const held = objectStatus("Deployment.apps/shop/web", {
 
 function readBack(status: StackStatus): StackStatus | undefined {
   const text = renderStatusText(status);
-  return text === "" ? undefined : parseStatusText(JSON.parse(text));
+  return text === "" ? undefined : readStatus(text);
 }
 
 function many(count: number, phase: "Ready" | "Stalled", message: string): StackStatus["objects"] {
@@ -78,6 +78,6 @@ describe("the status as the parent keeps it", () => {
     { title: "an empty list", json: { stacks: [] } },
     { title: "a status with parts missing", json: { stacks: [{ name: "shop" }] } },
   ])("$title is no status", ({ json }) => {
-    expect(parseStatusText(json)).toBeUndefined();
+    expect(readStatus(JSON.stringify(json))).toBeUndefined();
   });
 });

@@ -1,16 +1,15 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { ObjectKey } from "../../../../src/core/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../../src/core/object/sighting.ts";
-import type { Look } from "../../../../src/core/plan/model/look.ts";
-import { manifestAtKey } from "../../../../src/core/plan/model/look.ts";
+import { type Look, manifestAtKey } from "../../../../src/core/plan/model/look.ts";
 import { Planner } from "../../../../src/core/plan/planner.ts";
 import type { RolloutReading } from "../../../../src/core/rollout/reading.ts";
 import { emptyStatus } from "../../../../src/core/status/empty-status.ts";
 import { StatusSummarizer } from "../../../../src/core/status/summary.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
-import { learnOutcomes, planPass } from "../../../support/plan/full-pass.ts";
+import { learnOutcomes, planPass, planWith } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -73,9 +72,9 @@ describe("an object at rest", () => {
   test("keeps its plan while nothing that it read changes", () => {
     const look = restedLook(live);
     const planner = new Planner();
-    const { objects } = planner.plan(look, "all");
-    expect(planner.plan(again(look), new Set()).objects).toBe(objects);
-    expect(planner.plan(again(look), new Set([keyFrom(ID)])).objects).toBe(objects);
+    const { objects } = planWith(planner, look, "all");
+    expect(planWith(planner, again(look), new Set()).objects).toBe(objects);
+    expect(planWith(planner, again(look), new Set([keyFrom(ID)])).objects).toBe(objects);
     expect(planLines(planPass(again(look)))).toEqual([`keep ${ID} [Ready]`]);
   });
 
@@ -112,9 +111,9 @@ describe("an object at rest", () => {
   ])("$what changed: the decision is that of a look that knows no earlier one", ({ change }) => {
     const look = restedLook(live);
     const planner = new Planner();
-    planner.plan(look, "all");
+    planWith(planner, look, "all");
     const changed = change(look);
-    const plan = planner.plan(changed, findChangedKeys(look, changed));
+    const plan = planWith(planner, changed, findChangedKeys(look, changed));
     expect(plan).toEqual(planPass(changed));
     // Clones have never been decided on.
     expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
@@ -160,7 +159,7 @@ describe("in a larger stack", () => {
       memory: learnOutcomes(first.plan, new Map(), first.look),
     };
     const planner = new Planner();
-    expect(planner.plan(look, "all").active.map(({ ref }) => ref.id.name)).toEqual(["held"]);
+    expect(planWith(planner, look, "all").active.map(({ ref }) => ref.id.name)).toEqual(["held"]);
     sightings.lookups.clear();
     return { planner, look, sightings };
   }
@@ -168,7 +167,7 @@ describe("in a larger stack", () => {
   test("an event replans neither objects at rest nor held ones", () => {
     const { planner, look, sightings } = settle();
     sightings.set(keyFrom(ID), { kind: "present", object: edited() });
-    const plan = planner.plan({ ...look, nowMs: look.nowMs + 1 }, new Set([keyFrom(ID)]));
+    const plan = planWith(planner, { ...look, nowMs: look.nowMs + 1 }, new Set([keyFrom(ID)]));
     expect([...sightings.lookups]).toEqual([ID]);
     expect(plan.questions.map(({ ask }) => ask)).toEqual(["dry-run"]);
   });
@@ -176,11 +175,12 @@ describe("in a larger stack", () => {
   test("a commit skips unchanged objects at rest, and needs no checkout of the previous one", () => {
     const { planner, look, sightings } = settle();
     const next = { ...look, desired: desiredOf([a2, held, ...others], OLD) };
-    const plan = planner.plan(next, new Set());
+    const plan = planWith(planner, next, new Set());
     expect([...sightings.lookups].filter((key) => key.includes("other"))).toEqual([]);
     expect(plan.questions).toEqual([]);
-    expect(planner.get(keyFrom(ID))?.step).toMatchObject({ why: "change", revision: OLD });
-    expect(planner.plan(next, new Set(sightings.keys())).objects).toBe(plan.objects);
+    const changed = plan.objects.find(({ ref }) => objectKey(ref.id) === ID);
+    expect(changed?.step).toMatchObject({ why: "change", revision: OLD });
+    expect(planWith(planner, next, new Set(sightings.keys())).objects).toBe(plan.objects);
   });
 
   test("the status of unchanged objects keeps its identity", () => {
@@ -193,7 +193,7 @@ describe("in a larger stack", () => {
       { ...look, desired: desiredOf([a2, held, ...others], OLD) },
     ].map((each) => {
       previous = summarizer.summarize(
-        passRecord(planner.plan(each, new Set()), { previous }),
+        passRecord(planWith(planner, each, new Set()), { previous }),
       ).status;
       return previous.objects;
     });
