@@ -1,5 +1,6 @@
+import { dequal } from "dequal";
 import type { PageDocument } from "../../core/report/page-document.ts";
-import { isSameNode, type KeptNode, type PageChild, type PageNode } from "../html/node.ts";
+import type { PageChild, PageNode } from "../html/node.ts";
 import { renderPage, summarizePage } from "../views/page.ts";
 
 /** The page at one moment. */
@@ -36,7 +37,7 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
       const before = frame;
       count += 1;
       frame = render();
-      if (!isSameNode(before.main, frame.main)) return before;
+      if (!dequal(before.main, frame.main)) return before;
       frame = { ...before, document: frame.document };
       return undefined;
     },
@@ -80,9 +81,8 @@ function shrinkChild(child: PageChild, shrinking: Shrinking): PageChild {
   const { known, parent } = shrinking;
   if (id === undefined) return shrinkNode(child, shrinking);
   const before = known.get(placeOf(parent, id));
-  if (before === undefined || !isSameNode(before, child)) return shrinkNode(child, shrinking);
-  const kept: KeptNode = { kept: id };
-  return kept;
+  if (before === undefined || !dequal(before, child)) return shrinkNode(child, shrinking);
+  return { kept: id };
 }
 
 function placeOf(parent: string, id: string): string {

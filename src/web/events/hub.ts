@@ -33,8 +33,10 @@ export class EventHub {
   readonly #now: () => number;
   readonly #pace: HubPace;
   readonly #readers = new Set<EventReader>();
-  readonly #timers = openNamedTimers();
   readonly #stopWatching: () => void;
+  /** Neither timer keeps the process alive. */
+  #frameTimer: NodeJS.Timeout | undefined;
+  #beatTimer: NodeJS.Timeout | undefined;
   #isStale = false;
   /** How long the last frame took, in milliseconds. */
   #costMs = 0;
@@ -71,9 +73,9 @@ export class EventHub {
     this.#readers.add(reader);
     body.on("close", () => {
       this.#readers.delete(reader);
-      if (this.#readers.size === 0) this.#timers.stopAll();
+      if (this.#readers.size === 0) this.#stopTimers();
     });
-    this.#timers.repeat("beat", () => this.#beat(), this.#pace.beatMs);
+    this.#beatTimer ??= setInterval(() => this.#beat(), this.#pace.beatMs).unref();
     if (knownId === id) reader.beat(beatEvent(this.#now()), 0);
     else reader.tell(frameEvents(this.#series.frame(), undefined, this.#now()));
   }
@@ -81,19 +83,27 @@ export class EventHub {
   /** Ends all streams and stops watching. */
   close(): void {
     this.#stopWatching();
-    this.#timers.stopAll();
+    this.#stopTimers();
     for (const reader of this.#readers) reader.end();
+  }
+
+  #stopTimers(): void {
+    clearTimeout(this.#frameTimer);
+    clearInterval(this.#beatTimer);
+    this.#frameTimer = undefined;
+    this.#beatTimer = undefined;
   }
 
   #refreshSoon(): void {
     const { coalesceMs } = this.#pace;
     // A large page takes a tenth of the process at most: passes go before.
     const restMs = Math.min(this.#costMs * 9, REST_MS_MAX);
-    this.#timers.startOnce("frame", () => this.#refresh(), Math.max(coalesceMs, restMs));
+    this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, restMs)).unref();
   }
 
   #refresh(): void {
-    this.#timers.stop("frame");
+    clearTimeout(this.#frameTimer);
+    this.#frameTimer = undefined;
     if (!this.#isStale) return;
     this.#isStale = false;
     const startedAtMs = this.#now();
@@ -135,37 +145,4 @@ function frameEvent({ id, title }: Frame, main: PageNode, nowMs: number): string
 
 function beatEvent(nowMs: number): string {
   return `event: beat\ndata: ${JSON.stringify({ nowMs })}\n\n`;
-}
-
-/** Timers with names, at most one of each; none of them keeps the process alive. */
-interface NamedTimers {
-  startOnce(name: string, act: () => void, delayMs: number): void;
-  repeat(name: string, act: () => void, everyMs: number): void;
-  stop(name: string): void;
-  stopAll(): void;
-}
-
-function openNamedTimers(): NamedTimers {
-  const running = new Map<string, NodeJS.Timeout>();
-  function stop(name: string): void {
-    clearTimeout(running.get(name));
-    running.delete(name);
-  }
-  return {
-    startOnce(name, act, delayMs) {
-      if (running.has(name)) return;
-      const timer = setTimeout(() => {
-        running.delete(name);
-        act();
-      }, delayMs);
-      running.set(name, timer.unref());
-    },
-    repeat(name, act, everyMs) {
-      if (!running.has(name)) running.set(name, setInterval(act, everyMs).unref());
-    },
-    stop,
-    stopAll() {
-      for (const name of running.keys()) stop(name);
-    },
-  };
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { shortCommit } from "../../core/base/text.ts";
-import { type Content, element, type PageNode } from "./node.ts";
+import { type IconName, icon } from "./icon.ts";
+import { type Content, element, type PageNode, spaced } from "./node.ts";
 
 /** A short `id` for an element about something whose name has any length and characters: the same for the same texts. */
 export function anchor(kind: string, ...texts: readonly string[]): string {
@@ -31,4 +32,26 @@ export function utcText(atMs: number): string {
     .toISOString()
     .replace("T", " ")
     .replace(/\.\d+Z$/, " UTC");
+}
+
+export function statusLink(): PageNode {
+  return element("a", { href: "/status.json" }, "status.json");
+}
+
+/** An item of a list of findings or passes: an icon, and paragraphs beside it. */
+export function entryElement(
+  {
+    id,
+    drawing,
+    tone,
+  }: { readonly id?: string; readonly drawing: IconName; readonly tone: string },
+  ...paragraphs: readonly Content[]
+): PageNode {
+  const text = element("div", { class: "entry-text" }, paragraphs);
+  return element("li", { id, "data-tone": tone }, icon(drawing), text);
+}
+
+/** The small print of an entry. */
+export function entryFacts(...facts: readonly Content[]): PageNode {
+  return element("p", { class: "entry-facts" }, spaced(...facts));
 }

@@ -55,9 +55,14 @@ function joinTexts(children: readonly PageChild[]): readonly PageChild[] {
 
 /** Parts with a space between: they stay apart also where no style sheet holds them apart. */
 export function spaced(...parts: readonly Content[]): Content {
+  return separated(" ", parts);
+}
+
+/** The parts that are given, with a separator between each two. */
+export function separated(separator: Content, parts: readonly Content[]): Content {
   return parts
     .filter((part) => part !== undefined)
-    .flatMap((part, index) => (index === 0 ? [part] : [" ", part]));
+    .flatMap((part, index) => (index === 0 ? [part] : [separator, part]));
 }
 
 function childrenOf(content: Content): readonly PageChild[] {
@@ -73,27 +78,4 @@ function isNode(content: PageNode | readonly Content[]): content is PageNode {
 function boundedText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return visibleText(text);
   return `${visibleText(text.slice(0, lengthMax))}… (${text.length} characters)`;
-}
-
-/** Whether two pieces of the page are alike in all that they hold. */
-export function isSameNode(a: PageChild, b: PageChild): boolean {
-  if (typeof a === "string" || typeof b === "string") return a === b;
-  if ("kept" in a || "kept" in b) return "kept" in a && "kept" in b && a.kept === b.kept;
-  return (
-    a.tag === b.tag &&
-    a.children.length === b.children.length &&
-    hasSameAttributes(a.attributes, b.attributes) &&
-    a.children.every((child, index) => isSameNode(child, b.children[index] ?? ""))
-  );
-}
-
-function hasSameAttributes(
-  a: Readonly<Record<string, string>>,
-  b: Readonly<Record<string, string>>,
-): boolean {
-  const names = Object.keys(a);
-  return (
-    names.length === Object.keys(b).length &&
-    names.every((name) => Object.hasOwn(b, name) && a[name] === b[name])
-  );
 }

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { ListenError, type ListenErrorCode } from "../../core/base/errors.ts";
@@ -45,18 +46,11 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
     (request, response) => void respond(request, response),
   );
   limitConnections(server, connectionsMax);
-  await listenOn(server, options);
-  return { port: portOf(server.address()), close: async () => closeServer(server) };
-}
-
-async function listenOn(server: Server, { listen, key }: ListenerOptions): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => reject(translate(error, { listen, key })));
-    server.listen({ host: listen.host, port: listen.port }, () => {
-      server.removeAllListeners("error");
-      resolve();
-    });
+  server.listen({ host: options.listen.host, port: options.listen.port });
+  await once(server, "listening").catch((error: unknown) => {
+    throw error instanceof Error ? translate(error, options) : error;
   });
+  return { port: portOf(server.address()), close: async () => closeServer(server) };
 }
 
 const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why: string }> =
@@ -77,7 +71,7 @@ const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why
     ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
   ]);
 
-function translate(error: Error, { listen, key }: Pick<ListenerOptions, "listen" | "key">): Error {
+function translate(error: Error, { listen, key }: ListenerOptions): Error {
   const known = CODES.get("code" in error ? error.code : undefined);
   if (known === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;

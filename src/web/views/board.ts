@@ -1,7 +1,8 @@
+import { groupBy } from "../../core/base/group-by.ts";
 import { countText } from "../../core/base/text.ts";
 import type { ObjectStatus } from "../../core/documents/status-document.ts";
 import { groupByTier } from "../../core/messages/objects.ts";
-import { anchor } from "../html/elements.ts";
+import { anchor, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, type PageNode, spaced } from "../html/node.ts";
 import { type ObjectGroup, objectLook, phasesOf } from "./appearance.ts";
@@ -63,17 +64,11 @@ export function renderBoard(scene: StackScene): PageNode {
   );
 }
 
-function statusLink(): PageNode {
-  return element("a", { href: "/status.json" }, "status.json");
-}
-
 function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNode {
-  const counts = new Map<ObjectGroup, number>();
-  for (const object of objects) {
-    const { group } = objectLook(object);
-    counts.set(group, (counts.get(group) ?? 0) + 1);
+  const groups = groupBy(objects, (object) => objectLook(object).group);
+  function countOf(group: ObjectGroup): number {
+    return groups.get(group)?.length ?? 0;
   }
-  const isReadyShown = (counts.get("ready") ?? 0) <= READY_MAX;
   return element(
     "fieldset",
     { id: anchor("switches", name), class: "switches" },
@@ -85,15 +80,15 @@ function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNod
           class: "switch",
           title: phasesOf(group),
           "data-group": group,
-          "data-count": String(counts.get(group) ?? 0),
+          "data-count": String(countOf(group)),
         },
         element("input", {
           type: "checkbox",
           class: `show-${group}`,
-          checked: group !== "ready" || isReadyShown ? "" : undefined,
+          checked: group !== "ready" || countOf(group) <= READY_MAX ? "" : undefined,
         }),
         icon(drawing),
-        spaced(element("span", {}, word), element("b", {}, String(counts.get(group) ?? 0))),
+        spaced(element("span", {}, word), element("b", {}, String(countOf(group)))),
       ),
     ),
   );

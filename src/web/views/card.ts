@@ -11,7 +11,7 @@ import { explainMode } from "../../core/messages/stack-state.ts";
 import { parseObjectId } from "../../core/object/object-id.ts";
 import { commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
 import { objectLook } from "./appearance.ts";
 import { objectLink, type SceneEdge, type StackScene } from "./stack-context.ts";
 
@@ -139,8 +139,7 @@ function moreNote(count: number, what: string): readonly PageNode[] {
 /** Small print after a sentence, its parts separated. */
 function aside(parts: readonly Content[]): Content {
   if (parts.length === 0) return undefined;
-  const separated = parts.flatMap((each, index) => (index === 0 ? [each] : [" · ", each]));
-  return [" ", element("small", {}, separated)];
+  return [" ", element("small", {}, separated(" · ", parts))];
 }
 
 function renderMore(object: ObjectStatus, scene: StackScene): PageNode {

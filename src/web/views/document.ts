@@ -1,5 +1,5 @@
 import type { PageDocument } from "../../core/report/page-document.ts";
-import { utcText } from "../html/elements.ts";
+import { statusLink, utcText } from "../html/elements.ts";
 import { iconSprite } from "../html/icon.ts";
 import { element, type PageNode } from "../html/node.ts";
 import { renderHtml } from "../html/serializer.ts";
@@ -26,7 +26,7 @@ export function renderDocument(
         "footer",
         {},
         element("p", {}, "This page is read-only. To change the cluster, commit to Git. "),
-        element("a", { href: "/status.json" }, "status.json"),
+        statusLink(),
       ),
     ),
   );

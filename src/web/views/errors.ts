@@ -2,7 +2,7 @@ import { countText } from "../../core/base/text.ts";
 import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import { anchor } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
 import { objectLink, type StackScene } from "./stack-context.ts";
 
 /** Faults that are told; `/status.json` has all. */
@@ -37,7 +37,6 @@ export function renderFaults(scene: StackScene): PageNode | undefined {
 }
 
 function cycleText(ids: readonly string[], scene: StackScene): Content {
-  return [...ids, ...ids.slice(0, 1)].flatMap((id, index) =>
-    index === 0 ? [objectLink(scene, id)] : [" waits for ", objectLink(scene, id)],
-  );
+  const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(scene, id));
+  return separated(" waits for ", links);
 }

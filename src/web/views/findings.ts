@@ -6,6 +6,7 @@ import {
   type FightStatus,
   type OrphanStatus,
   type RestartStatus,
+  type StackStatus,
 } from "../../core/documents/status-document.ts";
 import { isOpen } from "../../core/documents/status-predicates.ts";
 import { explainDeclined, explainPullRequest } from "../../core/messages/adoption.ts";
@@ -18,9 +19,9 @@ import {
 import { explainOrphan, explainRestart } from "../../core/messages/outcomes.ts";
 import { explainPromotion } from "../../core/messages/promotion.ts";
 import { readablePath } from "../../core/object/pointer.ts";
-import { anchor, timeElement } from "../html/elements.ts";
-import { icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { anchor, entryElement, entryFacts, statusLink, timeElement } from "../html/elements.ts";
+import type { IconName } from "../html/icon.ts";
+import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
 import { objectLink, type StackScene } from "./stack-context.ts";
 
 /** Entries of one list; `/status.json` has all. */
@@ -36,20 +37,8 @@ const CONSUMERS_MAX = 5;
 /** What is not as Git says and is no fault of Git: drift with who and when, fights, restarts, orphans, lints. */
 export function renderFindings(scene: StackScene): readonly PageNode[] {
   const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = scene.stack.status;
-  const { promotion } = scene.stack.status;
   return [
-    renderList(scene, "Promotion", {
-      entries:
-        promotion === undefined
-          ? []
-          : [
-              entry(
-                promotion.state === "promoted" ? "ready" : "alert",
-                promotion.state === "failed" ? "bad" : "quiet",
-                [explainPromotion(promotion)],
-              ),
-            ],
-    }),
+    renderList(scene, "Promotion", { entries: renderPromotion(scene.stack.status) }),
     renderDrifts(scene),
     renderList(scene, "Fights", { entries: fights.map((each) => renderFight(each, scene)) }),
     renderList(scene, "Restarts", {
@@ -73,6 +62,13 @@ export function renderFindings(scene: StackScene): readonly PageNode[] {
       ),
     }),
   ].flatMap((each) => each ?? []);
+}
+
+function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
+  if (promotion === undefined) return [];
+  const drawing = promotion.state === "promoted" ? "ready" : "alert";
+  const tone = promotion.state === "failed" ? "bad" : "quiet";
+  return [entry(drawing, tone, [explainPromotion(promotion)])];
 }
 
 /** What is there, and what was reverted last; older reverts are folded, with how long they stay. */
@@ -142,34 +138,24 @@ function renderFolded(entries: readonly PageNode[], id: string): PageNode | unde
 
 function renderRest(count: number): PageNode | undefined {
   if (count <= 0) return undefined;
-  const link = element("a", { href: "/status.json" }, "status.json");
-  return element("p", { class: "hint" }, `${count} more in `, link);
+  return element("p", { class: "hint" }, `${count} more in `, statusLink());
 }
 
 function renderDrift(drift: DriftStatus, scene: StackScene): PageNode {
   const { id, at, seenAt, operation, attribution, path, manager } = drift;
   const tone = driftTone(drift);
-  return element(
-    "li",
+  return entryElement(
     {
       id: anchor("drift", scene.stack.status.name, id, path, manager, at, seenAt ?? ""),
-      "data-tone": tone,
+      drawing: tone === "good" ? "ready" : "drift",
+      tone,
     },
-    icon(tone === "good" ? "ready" : "drift"),
-    element(
-      "div",
-      { class: "entry-text" },
-      element("p", {}, objectLink(scene, id), ": ", explainChange(drift)),
-      element(
-        "p",
-        { class: "entry-facts" },
-        spaced(
-          element("span", { class: "tag" }, explainAction(drift)),
-          whenElement(drift),
-          operation === "" ? undefined : element("span", {}, operation),
-          element("span", {}, attributionText(attribution)),
-        ),
-      ),
+    element("p", {}, objectLink(scene, id), ": ", explainChange(drift)),
+    entryFacts(
+      element("span", { class: "tag" }, explainAction(drift)),
+      whenElement(drift),
+      operation === "" ? undefined : element("span", {}, operation),
+      element("span", {}, attributionText(attribution)),
     ),
   );
 }
@@ -204,53 +190,38 @@ function attributionText(attribution: string): string {
 function renderFight(fight: FightStatus, scene: StackScene): PageNode {
   const { id, path, managers, count, first, last, contested, nextRevertAt } = fight;
   const tone = contested ? "bad" : "quiet";
-  return element(
-    "li",
-    { id: anchor("fight", scene.stack.status.name, id, path), "data-tone": tone },
-    icon("fight"),
+  return entryElement(
+    { id: anchor("fight", scene.stack.status.name, id, path), drawing: "fight", tone },
     element(
-      "div",
-      { class: "entry-text" },
-      element(
-        "p",
-        {},
-        objectLink(scene, id),
-        ": ",
-        `${managers.join(" and ") || "an unknown manager"} changed `,
-        path === "" ? "the whole object" : element("code", {}, readablePath(path)),
-        ` ${countText(count, "time")}`,
-      ),
-      ...(fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
-      element(
-        "p",
-        { class: "entry-facts" },
-        spaced(
-          element(
-            "span",
-            { class: "tag" },
-            `${contested ? "Contested: " : ""}${explainPace(fight)}`,
-          ),
-          nextRevertAt === undefined
-            ? undefined
-            : element("span", {}, "next revert ", element("code", {}, nextRevertAt)),
-          element("span", {}, "last ", timeElement(last), " ago"),
-          element("span", {}, "first ", timeElement(first), " ago"),
-        ),
-      ),
+      "p",
+      {},
+      objectLink(scene, id),
+      ": ",
+      `${managers.join(" and ") || "an unknown manager"} changed `,
+      path === "" ? "the whole object" : element("code", {}, readablePath(path)),
+      ` ${countText(count, "time")}`,
+    ),
+    (fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
+    entryFacts(
+      element("span", { class: "tag" }, `${contested ? "Contested: " : ""}${explainPace(fight)}`),
+      nextRevertAt === undefined
+        ? undefined
+        : element("span", {}, "next revert ", element("code", {}, nextRevertAt)),
+      element("span", {}, "last ", timeElement(last), " ago"),
+      element("span", {}, "first ", timeElement(first), " ago"),
     ),
   );
 }
 
 function renderRestart(restart: RestartStatus, scene: StackScene): PageNode {
   const { at, consumers } = restart;
+  const links = consumers.slice(0, CONSUMERS_MAX).map((id) => objectLink(scene, id));
   const more = consumers.length - CONSUMERS_MAX;
   return entry("rolling", "quiet", [
     `${explainRestart(restart)}, `,
     timeElement(at),
     " ago: ",
-    ...consumers
-      .slice(0, CONSUMERS_MAX)
-      .flatMap((id, index) => [index === 0 ? "" : ", ", objectLink(scene, id)]),
+    separated(", ", links),
     more > 0 ? ` and ${more} more` : "",
   ]);
 }
@@ -259,11 +230,6 @@ function renderOrphan(orphan: OrphanStatus, scene: StackScene): PageNode {
   return entry("trash", "quiet", [objectLink(scene, orphan.id), `: ${explainOrphan(orphan)}`]);
 }
 
-function entry(drawing: Parameters<typeof icon>[0], tone: string, content: Content): PageNode {
-  return element(
-    "li",
-    { "data-tone": tone },
-    icon(drawing),
-    element("div", { class: "entry-text" }, element("p", {}, content)),
-  );
+function entry(drawing: IconName, tone: string, content: Content): PageNode {
+  return entryElement({ drawing, tone }, element("p", {}, content));
 }

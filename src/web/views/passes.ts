@@ -1,8 +1,8 @@
 import { countText } from "../../core/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
-import { anchor, commitElement, timeElement } from "../html/elements.ts";
-import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { anchor, commitElement, entryElement, entryFacts, timeElement } from "../html/elements.ts";
+import type { IconName } from "../html/icon.ts";
+import { type Content, element, type PageNode } from "../html/node.ts";
 import { objectLink, type StackScene } from "./stack-context.ts";
 
 /** Steps of one pass that are listed. */
@@ -38,28 +38,18 @@ export function renderPasses(scene: StackScene): PageNode | undefined {
 function renderPass(pass: PassRecord, scene: StackScene): PageNode {
   const { at, durationMs, revision, quietPasses, steps, counts, inSync } = pass;
   const tone = toneOf(pass);
-  return element(
-    "li",
-    { id: anchor("pass", scene.stack.status.name, at), "data-tone": tone },
-    icon(ICONS[tone]),
-    element(
-      "div",
-      { class: "entry-text" },
-      element("p", {}, countsText(counts, inSync)),
-      element(
-        "p",
-        { class: "entry-facts" },
-        spaced(
-          element("span", {}, timeElement(at), " ago"),
-          commitElement(revision),
-          element("span", {}, `took ${lengthText(durationMs)}`),
-          quietPasses === 0
-            ? undefined
-            : element("span", {}, `then ${quietText(quietPasses)} without changes`),
-        ),
-      ),
-      steps.length === 0 ? undefined : renderSteps(steps, scene),
+  return entryElement(
+    { id: anchor("pass", scene.stack.status.name, at), drawing: ICONS[tone], tone },
+    element("p", {}, countsText(counts, inSync)),
+    entryFacts(
+      element("span", {}, timeElement(at), " ago"),
+      commitElement(revision),
+      element("span", {}, `took ${lengthText(durationMs)}`),
+      quietPasses === 0
+        ? undefined
+        : element("span", {}, `then ${quietText(quietPasses)} without changes`),
     ),
+    steps.length === 0 ? undefined : renderSteps(steps, scene),
   );
 }
 
@@ -86,8 +76,7 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
     [counts.held, "held"],
   ] as const;
   const told = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
-  const state = inSync ? "in sync" : "";
-  const words = [...told, ...(state === "" ? [] : [state])];
+  const words = inSync ? [...told, "in sync"] : told;
   return words.length === 0 ? "nothing written" : words.join(", ");
 }
 

@@ -3,7 +3,7 @@ import type { ObjectStatus } from "../../core/documents/status-document.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { anchor } from "../html/elements.ts";
-import { type Content, element } from "../html/node.ts";
+import { type Content, element, separated } from "../html/node.ts";
 
 /** An edge as seen from one of its ends. */
 export interface SceneEdge {
@@ -49,9 +49,7 @@ export function openScene(stack: PageStack): StackScene {
 export function objectLink({ cardOf, name }: StackScene, id: string): Content {
   const card = cardOf(id);
   // A long name is broken where a person would break it.
-  const parts = name(id)
-    .split(/(?<=\/)/)
-    .flatMap((part, index) => (index === 0 ? [part] : [element("wbr", {}), part]));
+  const parts = separated(element("wbr", {}), name(id).split(/(?<=\/)/));
   return card === undefined
     ? element("span", { class: "object-name" }, parts)
     : element("a", { class: "object-name", href: `#${card}` }, parts);
