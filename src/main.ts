@@ -20,7 +20,7 @@ import { openLedger } from "./adapters/git/branches/report-branch.ts";
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import { openSource } from "./adapters/git/source.ts";
+import { openSource, type SourceSurroundings } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { chooseSurroundings, seedExample } from "./adapters/git/surroundings.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
@@ -202,7 +202,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       return { kubeconfig: typedPath(kubeconfig, process.cwd()), isOwn };
     },
     // The folder goes last, after the embedded cluster in it, and also when the process is told to end at once.
-    openDemo: async () => openDemoStage((remove) => process.once("exit", remove)),
+    openDemo: async () => openDemoStage(await temporaryFolder("lockstep-demo-")),
     serve: async ({ agent }, live) => {
       const readSecret = openHookSecret(agent.hooks, {
         configFolder,
@@ -223,8 +223,8 @@ function makeOutside(command: { readonly config: string }, version: string): Out
   };
 }
 
-async function temporaryFolder(): Promise<string> {
-  const folder = await makeTemporaryFolder("lockstep-");
+async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
+  const folder = await makeTemporaryFolder(prefix);
   process.once("exit", () => folder.remove());
   return folder.path;
 }
@@ -240,7 +240,7 @@ function homeFolder(): string {
 
 function sourceOf(
   { source }: StackConfig,
-  surroundings: Parameters<typeof openSource>[1],
+  surroundings: SourceSurroundings,
   preview: PreviewOf,
 ): SourcePort {
   return preview.adHoc === "working-tree"
@@ -301,7 +301,7 @@ function openPreviewPorts(
   forge: PullRequestConfig,
 ): PreviewPorts {
   const { workDir } = surroundingsOf(config, stack, configFolder);
-  function apart(each: StackConfig): Parameters<typeof openSource>[1] {
+  function apart(each: StackConfig): SourceSurroundings {
     return {
       ...surroundingsOf(config, each, configFolder),
       workDir: resolve(workDir, "previews", each.name),
@@ -393,7 +393,7 @@ function surroundingsOf(
   config: AgentConfig,
   stack: StackConfig,
   configFolder: string,
-): Parameters<typeof openSource>[1] {
+): SourceSurroundings {
   const token = tokenOf(stack.source);
   const { githubApp } = stack.source;
   const surroundings = chooseSurroundings(

@@ -10,11 +10,7 @@ export interface DemoStage {
     readonly branch: string;
   }) => Promise<unknown>;
   /** Edits files of a repository and commits them, as a person does. */
-  readonly commitEdit: (edit: {
-    readonly repository: string;
-    readonly message: string;
-    readonly edit: (path: string, text: string) => string;
-  }) => Promise<{ readonly commit: string; readonly changes: readonly EditedFile[] }>;
+  readonly commitEdit: (edit: EditToCommit) => Promise<CommittedEdit>;
   /** Writes to the cluster as somebody who is not the agent. @throws {ClusterError} */
   readonly patchAs: (write: ForeignPatch) => Promise<void>;
 }
@@ -33,6 +29,22 @@ export interface ForeignPatch {
   };
   /** A strategic merge patch, as `kubectl edit` sends it. */
   readonly patch: JsonObject;
+}
+
+/** An edit of a work tree, as a person makes it with an editor and `git commit -a`. */
+export interface EditToCommit {
+  /** A repository with a work tree and a name to commit in. */
+  readonly repository: string;
+  readonly message: string;
+  /** What a file is to hold; the same text leaves it alone. */
+  readonly edit: (path: string, text: string) => string;
+}
+
+/** What became of it. */
+export interface CommittedEdit {
+  readonly commit: string;
+  /** By path. */
+  readonly changes: readonly EditedFile[];
 }
 
 /** A file before and after a commit. */

@@ -7,6 +7,7 @@ import {
   type ExternalFault,
   readExternalVersion,
 } from "../../core/rollout/versions/external.ts";
+import { readChunks } from "../http/response.ts";
 import type { TargetAccess } from "./read-target-secret.ts";
 
 const ANSWER_BYTES_MAX = 64 * 1024;
@@ -74,29 +75,17 @@ async function readAnswer(
   endpoint: EndpointEntry,
 ): Promise<ExternalAnswer> {
   if (statusCode !== 200) {
-    body.on("error", ignoreCut);
+    // A body that nobody reads ends with the connection. Its status said enough.
+    body.on("error", () => undefined);
     return { kind: "unreachable", fault: faultOf(statusCode) };
   }
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of body) {
-    if (!Buffer.isBuffer(chunk)) continue;
-    sizeBytes += chunk.length;
-    if (sizeBytes > ANSWER_BYTES_MAX) return { kind: "unreachable", fault: "too-large" };
-    chunks.push(chunk);
-  }
-  const version = readExternalVersion(
-    endpoint,
-    parseJson(Buffer.concat(chunks).toString("utf8")) ?? null,
-  );
+  const chunks = await readChunks(body, ANSWER_BYTES_MAX);
+  if (chunks === undefined) return { kind: "unreachable", fault: "too-large" };
+  const json = parseJson(Buffer.concat(chunks).toString("utf8"));
+  const version = readExternalVersion(endpoint, json ?? null);
   return version === undefined
     ? { kind: "unreachable", fault: "no-version" }
     : { kind: "version", version };
-}
-
-/** A body that nobody reads ends with the connection. */
-function ignoreCut(): void {
-  // Its status said enough.
 }
 
 function faultOf(status: number): ExternalFault {

@@ -3,6 +3,7 @@ import type { Parsed, Problem } from "../../core/base/problem.ts";
 import { refuseConfigFile } from "../../core/config/parsing/parser.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadable } from "../../core/messages/errors.ts";
+import { errorCode } from "./errors.ts";
 
 /** Writes a new configuration file. An existing file is a problem. */
 export async function createConfigFile(path: string, text: string): Promise<readonly Problem[]> {
@@ -10,11 +11,9 @@ export async function createConfigFile(path: string, text: string): Promise<read
     await writeFile(path, text, { flag: "wx" });
     return [];
   } catch (error) {
-    if (!(error instanceof Error && "code" in error)) throw error;
-    const what =
-      error.code === "EEXIST"
-        ? "the file already exists"
-        : `cannot write the file (${String(error.code)})`;
+    const code = errorCode(error);
+    if (code === undefined) throw error;
+    const what = code === "EEXIST" ? "the file already exists" : `cannot write the file (${code})`;
     return [
       { where: path, what, expected: "another file with --config, or --dry-run to print it" },
     ];
@@ -26,7 +25,7 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
   try {
     return { ok: true, value: decodeText(await readFile(path)).text };
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    const code = errorCode(error);
     if (code === "ENOENT" || code === "ENOTDIR") return { ok: true, value: undefined };
     const what = explainUnreadable(code, "file");
     if (what === undefined) throw error;

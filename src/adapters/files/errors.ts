@@ -17,6 +17,11 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ["ENFILE", "the machine has too many open files"],
 ]);
 
+/** The code of an error of the system or of Node, such as `ENOENT`. */
+export function errorCode(error: unknown): string | undefined {
+  return error instanceof Error && "code" in error ? String(error.code) : undefined;
+}
+
 /**
  * What the system answered on the work folder, as a refusal; anything unknown comes back as it is.
  *

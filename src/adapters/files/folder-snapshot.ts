@@ -1,7 +1,7 @@
-import { createHash } from "node:crypto";
 import { SourceError } from "../../core/base/errors.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { sha256Hex } from "../digest/digests.ts";
 import { FolderSource } from "./folder-source.ts";
 
 /** Files through which a stack can read beyond its own folder. */
@@ -42,7 +42,7 @@ async function hashOf(folder: FolderSource): Promise<string> {
   const own = await folder.readTree();
   const readsMore = own.some(({ kind, path }) => kind === "symlink" || BUILD_FILE.test(path));
   const entries = readsMore ? await folder.readRepositoryTree() : own;
-  return createHash("sha256").update(JSON.stringify(entries)).digest("hex").slice(0, 40);
+  return sha256Hex(JSON.stringify(entries)).slice(0, 40);
 }
 
 /** Every earlier revision of a folder is lost, so that is no cause for a warning. */

@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { SourceError, type SourceErrorCode } from "../../core/base/errors.ts";
+import { errorCode } from "./errors.ts";
 
 const BYTES_MAX = 4 * 1024 * 1024;
 
@@ -16,12 +17,9 @@ export async function readKeyFile(
   code: SourceErrorCode,
 ): Promise<string> {
   const bytes = await buffer(createReadStream(path, { end: BYTES_MAX })).catch((error: unknown) => {
-    if (!(error instanceof Error && "code" in error)) throw error;
-    throw new SourceError(
-      code,
-      `cannot read ${path} (${String(error.code)}); check ${setting}`,
-      error,
-    );
+    const reason = errorCode(error);
+    if (reason === undefined) throw error;
+    throw new SourceError(code, `cannot read ${path} (${reason}); check ${setting}`, error);
   });
   if (bytes.length > BYTES_MAX) {
     throw new SourceError(code, `${path} is larger than 4 MiB; check ${setting}`);

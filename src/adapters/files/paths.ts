@@ -2,6 +2,7 @@ import { stat } from "node:fs/promises";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import type { Parsed } from "../../core/base/problem.ts";
 import { explainUnreadable } from "../../core/messages/errors.ts";
+import { errorCode } from "./errors.ts";
 
 /**
  * The absolute path of a folder that a person named; a problem when there is none.
@@ -13,8 +14,7 @@ export async function findFolder(written: string): Promise<Parsed<string>> {
   try {
     if ((await stat(path)).isDirectory()) return { ok: true, value: path };
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
-    const what = explainUnreadable(code, "folder");
+    const what = explainUnreadable(errorCode(error), "folder");
     if (what === undefined) throw error;
     return { ok: false, problems: [{ where: written, what, expected: "a folder with manifests" }] };
   }

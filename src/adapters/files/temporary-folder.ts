@@ -3,6 +3,7 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SourceError } from "../../core/base/errors.ts";
+import { errorCode } from "./errors.ts";
 
 /** A folder of this process alone. */
 interface TemporaryFolder {
@@ -17,21 +18,15 @@ interface TemporaryFolder {
  * @throws {SourceError} `no-work-folder` when nothing can be made there.
  */
 export async function makeTemporaryFolder(prefix: string): Promise<TemporaryFolder> {
-  const path = await makeBelow(tmpdir(), prefix);
+  const path = await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
+    if (errorCode(error) === undefined) throw error;
+    const what = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
+    throw new SourceError("no-work-folder", what, error);
+  });
   return {
     path,
     remove() {
       rmSync(path, { recursive: true, force: true });
     },
   };
-}
-
-async function makeBelow(parent: string, prefix: string): Promise<string> {
-  try {
-    return await mkdtemp(join(parent, prefix));
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error)) throw error;
-    const what = `${parent}: not writable; set TMPDIR to a writable folder`;
-    throw new SourceError("no-work-folder", what, error);
-  }
 }

@@ -3,6 +3,7 @@ import { join, resolve, sep } from "node:path";
 import type { Parsed } from "../../core/base/problem.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
+import { errorCode } from "./errors.ts";
 import { FolderSource } from "./folder-source.ts";
 import { findFolder, typedPath } from "./paths.ts";
 
@@ -29,14 +30,13 @@ export async function chooseWorkTree(
 async function findCheckedOut(url: string, configFolder: string): Promise<string | undefined> {
   if (/^[a-z][a-z0-9+.-]*:/i.test(url)) return undefined;
   const folder = resolve(configFolder, url);
-  try {
-    await stat(join(folder, ".git"));
-    return folder;
-  } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : "";
-    if (code === "ENOENT" || code === "ENOTDIR" || code === "EACCES") return undefined;
-    throw error;
-  }
+  return stat(join(folder, ".git")).then(() => folder, ignoreMissing);
+}
+
+function ignoreMissing(error: unknown): undefined {
+  const code = errorCode(error);
+  if (code === "ENOENT" || code === "ENOTDIR" || code === "EACCES") return undefined;
+  throw error;
 }
 
 /** Files larger than 4 MiB are no manifests. */
@@ -46,7 +46,7 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024;
 function openWorkTree(root: string, folder: string): WorkTreePort {
   return {
     folder,
-    read: async (path) => readOwn(root, path),
+    read: async (path) => readText(root, path).catch(ignoreMissing),
     openSource: (stackPath) => new FolderSource(root, stackPath),
     write: async (path, text) => {
       const target = join(root, path);
@@ -56,16 +56,6 @@ function openWorkTree(root: string, folder: string): WorkTreePort {
       await rename(beside, target);
     },
   };
-}
-
-async function readOwn(root: string, path: string): Promise<string | undefined> {
-  try {
-    return await readText(root, path);
-  } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : "";
-    if (code === "ENOENT" || code === "ENOTDIR" || code === "EACCES") return undefined;
-    throw error;
-  }
 }
 
 async function readText(root: string, path: string): Promise<string | undefined> {

@@ -7,10 +7,11 @@ import type {
 } from "../../core/config/agent-config.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
-import { type PreviewForge } from "../../ports/preview-forge.ts";
+import type { PreviewForge } from "../../ports/preview-forge.ts";
 import { TokenFile } from "../files/token-file.ts";
 import { openOfferBranch } from "../git/branches/proposal-branch.ts";
-import type { Committer, SignCommit } from "../git/store/commit-writer.ts";
+import type { Authorship } from "../git/signing/commit-signer.ts";
+import type { NetworkSettings } from "../http/https-agent.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
 import { createGitHubForge, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";
@@ -19,15 +20,11 @@ import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** What main hands in. Nothing here reads the environment. */
-export interface ForgeSurroundings {
+export interface ForgeSurroundings extends NetworkSettings {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
-  /** The value of `NODE_EXTRA_CA_CERTS`. */
-  readonly extraCaFile?: string | undefined;
   readonly limits?: Partial<ForgeHttpLimits>;
   /** Epoch milliseconds. */
   readonly now?: () => number;
@@ -112,7 +109,7 @@ function tokenReader(
  */
 export function openOffers(
   { source, reports }: Pick<StackConfig, "source" | "reports">,
-  commits: { readonly committer: Committer; readonly sign: SignCommit | undefined },
+  commits: Authorship,
   surroundings: Parameters<typeof openOfferBranch>[2] & { readonly forgeToken: string | undefined },
 ): OfferPorts | undefined {
   const { pullRequest } = reports;

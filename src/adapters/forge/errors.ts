@@ -4,10 +4,10 @@ import { truncate, visibleText } from "../../core/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 
-interface RefusingAnswer {
+export interface AnswerHead {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** The forge's own words, masked; may be empty. */
+  /** The forge's own words about it, masked and short; empty when there are none. */
   readonly said: string;
 }
 
@@ -20,10 +20,7 @@ interface RefusedQuestion {
 }
 
 /** An answer that is no success, as a refusal that says what to do. */
-export function translateForgeRefusal(
-  answer: RefusingAnswer,
-  question: RefusedQuestion,
-): ForgeError {
+export function translateForgeRefusal(answer: AnswerHead, question: RefusedQuestion): ForgeError {
   const { status, said } = answer;
   const where = `${question.api}: ${question.repository}`;
   const quoted = said === "" ? `${status}` : `${status}: ${said}`;
@@ -41,7 +38,7 @@ export function translateForgeRefusal(
 }
 
 function describe(
-  { status, headers }: RefusingAnswer,
+  { status, headers }: AnswerHead,
   { api, action, quoted }: RefusedQuestion & { readonly quoted: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
   if (status < 400) return { code: "bad-answer", text: describeRedirect(headers, { api, quoted }) };
@@ -94,13 +91,6 @@ function describeRedirect(
   return `the forge redirected outside its API, to ${origin} (${quoted}): set reports.pullRequest.api to the current base URL`;
 }
 
-interface LimitedAnswer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  /** The forge's own words. */
-  readonly said: string;
-}
-
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
@@ -113,14 +103,14 @@ const EPOCH_SECONDS_MIN = 1_000_000_000;
  * @see https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api#exceeding-the-rate-limit
  * @see https://docs.gitlab.com/administration/settings/user_and_ip_rate_limits/#response-headers
  */
-function readRetryTime(answer: LimitedAnswer, nowMs: number): number | undefined {
+function readRetryTime(answer: AnswerHead, nowMs: number): number | undefined {
   if (!isLimited(answer)) return undefined;
   const waitMs = waitOf(answer, nowMs);
   return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
 }
 
 /** GitHub says it with 403, too. */
-function isLimited({ status, headers, said }: LimitedAnswer): boolean {
+function isLimited({ status, headers, said }: AnswerHead): boolean {
   if (status === 429) return true;
   if (status === 503) return headers["retry-after"] !== undefined;
   return (
@@ -131,13 +121,13 @@ function isLimited({ status, headers, said }: LimitedAnswer): boolean {
   );
 }
 
-function waitOf({ headers }: LimitedAnswer, nowMs: number): number {
+function waitOf({ headers }: AnswerHead, nowMs: number): number {
   const serverMs = Date.parse(headers["date"] ?? "") || nowMs;
   return waitForAfter(headers, serverMs) ?? waitForReset(headers, serverMs) ?? MINUTE_MS;
 }
 
 /** Seconds, or a date. */
-function waitForAfter(headers: LimitedAnswer["headers"], serverMs: number): number | undefined {
+function waitForAfter(headers: AnswerHead["headers"], serverMs: number): number | undefined {
   const after = headers["retry-after"] ?? "";
   if (/^\d{1,9}$/.test(after)) return Number(after) * 1_000;
   const afterMs = Date.parse(after);
@@ -145,7 +135,7 @@ function waitForAfter(headers: LimitedAnswer["headers"], serverMs: number): numb
 }
 
 /** Counts only when nothing is left: GitHub names the end of the hour in every answer. */
-function waitForReset(headers: LimitedAnswer["headers"], serverMs: number): number | undefined {
+function waitForReset(headers: AnswerHead["headers"], serverMs: number): number | undefined {
   const left = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
   const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";
   if (left !== "0" || !/^\d{1,12}$/.test(reset)) return undefined;

@@ -2,7 +2,7 @@ import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import type { ForgePort, PullRequest, WantedPullRequest } from "../../ports/forge-port.ts";
 import type { ForgeHttp } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
-import { choosePullRequest } from "./pull-request.ts";
+import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";
 
 /** Of labels that we create. */
@@ -71,15 +71,12 @@ async function findIn(
 ): Promise<PullRequest | undefined> {
   const query = new URLSearchParams({ ...filter, limit: String(PULL_REQUESTS_PER_PAGE) });
   const question = { ...LOOKING, path: `${root}/pulls?${query.toString()}` };
-  for await (const page of readPages(http, question)) {
-    const ours = page
+  return await searchPullRequests(http, question, wanted, (page) =>
+    page
       .filter((each) => isFrom(each, wanted.head))
       .map(read)
-      .toSorted((a, b) => b.number - a.number);
-    const found = choosePullRequest(ours, wanted);
-    if (found !== undefined) return found;
-  }
-  return undefined;
+      .toSorted((a, b) => b.number - a.number),
+  );
 }
 
 /** `below`: its number, or its branches. */

@@ -1,8 +1,8 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ForgeHttp } from "./http.ts";
-import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
-import { choosePullRequest } from "./pull-request.ts";
+import { PULL_REQUESTS_PER_PAGE } from "./pagination.ts";
+import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";
 
 /** @see https://docs.github.com/en/rest/about-the-rest-api/api-versions */
@@ -38,17 +38,11 @@ export function createGitHubForge(
         direction: "desc",
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
-      const action = "list pull requests";
-      for await (const page of readPages(http, {
-        path: `${root}/pulls?${query.toString()}`,
-        action,
-      })) {
-        // The filter is dropped where it makes no sense to the server, and then all are there.
-        const ours = page.filter((each) => isFrom(each, wanted.head)).map(read);
-        const found = choosePullRequest(ours, wanted);
-        if (found !== undefined) return found;
-      }
-      return undefined;
+      const list = { path: `${root}/pulls?${query.toString()}`, action: "list pull requests" };
+      // The filter is dropped where it makes no sense to the server, and then all are there.
+      return await searchPullRequests(http, list, wanted, (page) =>
+        page.filter((each) => isFrom(each, wanted.head)).map(read),
+      );
     },
     // Names; what does not exist is created.
     chooseLabels: async (names) => await Promise.resolve(names),

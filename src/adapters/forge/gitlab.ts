@@ -10,7 +10,12 @@ import type {
 import { readCommitStatus } from "./commit-status.ts";
 import type { ForgeHttp, ForgeQuestion } from "./http.ts";
 import { findFilePages, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
-import { choosePullRequest, readPullRequest, refuseLongTexts } from "./pull-request.ts";
+import {
+  type Found,
+  readPullRequest,
+  refuseLongTexts,
+  searchPullRequests,
+} from "./pull-request.ts";
 
 interface Project {
   readonly http: ForgeHttp;
@@ -136,14 +141,11 @@ async function find(
     per_page: String(PULL_REQUESTS_PER_PAGE),
   });
   const path = `${root}/merge_requests?${query.toString()}`;
-  for await (const page of readPages(http, { path, action: "list merge requests" })) {
-    const ours = page
+  return await searchPullRequests(http, { path, action: "list merge requests" }, wanted, (page) =>
+    page
       .filter((each) => isFrom(each, wanted.head))
-      .map((each) => readPullRequest(each, parse, api));
-    const found = choosePullRequest(ours, wanted);
-    if (found !== undefined) return found;
-  }
-  return undefined;
+      .map((each) => readPullRequest(each, parse, api)),
+  );
 }
 
 /** A fork's branch may have the same name. */
@@ -189,10 +191,8 @@ async function findStatus(
   const query = new URLSearchParams({ name: context, per_page: "100" });
   const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
   const found: Json[] = [];
-  for await (const page of readPages(http, {
-    path,
-    action: `read the status of commit ${commit}`,
-  })) {
+  const action = `read the status of commit ${commit}`;
+  for await (const page of readPages(http, { path, action })) {
     found.push(...page.filter((each) => textAt(each, "name") === context));
   }
   // Each pipeline of the commit may have one.
@@ -200,9 +200,7 @@ async function findStatus(
   return newest === undefined ? undefined : readCommitStatus(newest);
 }
 
-function parse(json: Json): {
-  readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
-} {
+function parse(json: Json): Found {
   return {
     number: numberAt(json, "iid"),
     url: textAt(json, "web_url"),

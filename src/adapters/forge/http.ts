@@ -2,10 +2,10 @@ import { readFile } from "node:fs/promises";
 import { type Dispatcher, request } from "undici";
 import { ForgeError, SourceError } from "../../core/base/errors.ts";
 import { type Json, parseJson } from "../../core/object/json.ts";
-import { singleHeaders } from "../http/headers.ts";
-import { createHttpsAgent } from "../http/https-agent.ts";
+import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
 import { translateNetworkError } from "../http/network-errors.ts";
-import { quoteForge, translateForgeRefusal } from "./errors.ts";
+import { readChunks, singleHeaders } from "../http/response.ts";
+import { type AnswerHead, quoteForge, translateForgeRefusal } from "./errors.ts";
 
 /** What one exchange may take. Bytes and milliseconds. */
 export interface ForgeHttpLimits {
@@ -18,7 +18,7 @@ export interface ForgeHttpLimits {
 }
 
 /** How to reach the API of one forge. */
-export interface ForgeAccess {
+export interface ForgeAccess extends NetworkSettings {
   /** Without a slash at its end. */
   readonly api: string;
   /** For messages. */
@@ -29,10 +29,6 @@ export interface ForgeAccess {
   readonly headersOf: (token: string) => Readonly<Record<string, string>>;
   /** PEM file. */
   readonly caFile: string | undefined;
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
-  /** The value of `NODE_EXTRA_CA_CERTS`. */
-  readonly extraCaFile?: string | undefined;
   readonly limits: ForgeHttpLimits;
   /** Epoch milliseconds. */
   readonly now: () => number;
@@ -48,13 +44,9 @@ export interface ForgeQuestion {
 }
 
 /** Any answer, refusals too. */
-interface ForgeAnswer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
+interface ForgeAnswer extends AnswerHead {
   /** `undefined`: no JSON. */
   readonly json: Json | undefined;
-  /** The forge's own words about it, masked and short; empty when there are none. */
-  readonly said: string;
 }
 
 const REDIRECTS_MAX = 3;
@@ -103,7 +95,7 @@ export class ForgeHttp {
       let url = parseUrl(`${api}${question.path}`);
       for (let hops = 0; ; hops += 1) {
         const answer = await this.#exchange(url, question, { token, signal });
-        const next = chooseRedirect({ ...answer, method: question.method, url, api });
+        const next = chooseRedirect(answer, question.method, url, api);
         if (next === undefined || hops === REDIRECTS_MAX) return answer;
         url = next;
       }
@@ -185,22 +177,14 @@ export class ForgeHttp {
     }
   }
 
-  async #readText(body: AsyncIterable<unknown>): Promise<string> {
+  async #readText(body: AsyncIterable<Buffer>): Promise<string> {
     const { answerBytesMax } = this.#access.limits;
-    const chunks: Buffer[] = [];
-    let size = 0;
-    for await (const chunk of body) {
-      if (!Buffer.isBuffer(chunk)) continue;
-      size += chunk.length;
-      if (size > answerBytesMax) {
-        throw new ForgeError(
-          "bad-answer",
-          `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
-        );
-      }
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString("utf8");
+    const chunks = await readChunks(body, answerBytesMax);
+    if (chunks !== undefined) return Buffer.concat(chunks).toString("utf8");
+    throw new ForgeError(
+      "bad-answer",
+      `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
+    );
   }
 
   /** What network and token file say; anything else is a defect and goes on as it is. */
@@ -226,15 +210,6 @@ function parseUrl(text: string): URL {
   );
 }
 
-interface RedirectingAnswer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly method: string;
-  readonly url: URL;
-  /** Base of the API. */
-  readonly api: string;
-}
-
 /** 302 turns a POST into a GET in most clients, so it is followed for GET alone. */
 const ALL_METHODS = new Set([301, 307, 308]);
 
@@ -242,7 +217,12 @@ const ALL_METHODS = new Set([301, 307, 308]);
  * Where an answer redirects to, if the token may follow: inside of the API, as for a repository that was renamed. Neither
  * another origin nor another part of this one (a page to sign in) gets it.
  */
-function chooseRedirect({ status, headers, method, url, api }: RedirectingAnswer): URL | undefined {
+function chooseRedirect(
+  { status, headers }: ForgeAnswer,
+  method: string,
+  url: URL,
+  api: string,
+): URL | undefined {
   const isFollowed = ALL_METHODS.has(status) || (status === 302 && method === "GET");
   const location = headers["location"] ?? "";
   if (!isFollowed || location === "" || !URL.canParse(location, url.href)) return undefined;

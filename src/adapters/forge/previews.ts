@@ -1,10 +1,7 @@
 import { ForgeError } from "../../core/base/errors.ts";
+import type { PullRequestConfig } from "../../core/config/agent-config.ts";
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
-import {
-  type ForgeComment,
-  type OpenPullRequest,
-  type PreviewForge,
-} from "../../ports/preview-forge.ts";
+import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
 import { escapeQuickActions } from "./gitlab.ts";
 import type { ForgeHttp } from "./http.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
@@ -21,16 +18,13 @@ const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_
  */
 export class PreviewApi implements PreviewForge {
   readonly #http: ForgeHttp;
-  readonly #forge: "gitea" | "github" | "gitlab";
+  readonly #forge: PullRequestConfig["forge"];
   readonly #root: string;
   #user: { readonly id: number | undefined } | undefined;
 
   constructor(
     http: ForgeHttp,
-    {
-      forge,
-      repository,
-    }: { readonly forge: "gitea" | "github" | "gitlab"; readonly repository: string },
+    { forge, repository }: Pick<PullRequestConfig, "forge" | "repository">,
   ) {
     this.#http = http;
     this.#forge = forge;

@@ -1,9 +1,11 @@
 import { ForgeError } from "../../core/base/errors.ts";
 import type { Json } from "../../core/object/json.ts";
 import type { ForgeLimits, PullRequest, WantedPullRequest } from "../../ports/forge-port.ts";
+import type { ForgeHttp } from "./http.ts";
+import { readPages } from "./pagination.ts";
 
 /** What was found in an answer; a field that has to be there and is not is `undefined`. */
-type Found = {
+export type Found = {
   readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
 };
 
@@ -42,6 +44,24 @@ export function choosePullRequest(
     open[0] ??
     found.find((each) => each.base === base || each.number === known)
   );
+}
+
+/**
+ * Lists pull requests until a page has the wanted one.
+ *
+ * @param readPage The pull requests of a page that come from the wanted branch, newest first.
+ */
+export async function searchPullRequests(
+  http: ForgeHttp,
+  list: { readonly path: string; readonly action: string },
+  wanted: WantedPullRequest,
+  readPage: (page: readonly Json[]) => readonly PullRequest[],
+): Promise<PullRequest | undefined> {
+  for await (const page of readPages(http, list)) {
+    const found = choosePullRequest(readPage(page), wanted);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 type Texts = Partial<Readonly<Record<keyof ForgeLimits, string>>>;

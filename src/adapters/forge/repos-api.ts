@@ -1,4 +1,3 @@
-import type { ForgeError } from "../../core/base/errors.ts";
 import { type Json, numberAt, textAt, valueAt } from "../../core/object/json.ts";
 import type {
   ForgeLimits,
@@ -11,7 +10,7 @@ import type {
 import { readCommitStatus } from "./commit-status.ts";
 import type { ForgeHttp } from "./http.ts";
 import { findFilePages, readPages } from "./pagination.ts";
-import { readPullRequest, refuseLongTexts } from "./pull-request.ts";
+import { type Found, readPullRequest, refuseLongTexts } from "./pull-request.ts";
 
 /** What GitHub and Gitea do not have in common. */
 export interface ReposDialect {
@@ -59,7 +58,11 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
         action: `update pull request ${number}`,
       });
     },
-    addLabels: async (number, names) => await label(dialect, number, names),
+    async addLabels(number, names) {
+      const action = `label pull request ${number}`;
+      const body = { labels: await dialect.chooseLabels(names, action) };
+      await http.ask({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
+    },
     async comment(number, body) {
       refuseLongTexts({ body }, limits, api);
       await http.ask({
@@ -113,14 +116,19 @@ async function findStatus(
 }
 
 async function create(dialect: ReposDialect, request: NewPullRequest): Promise<PullRequest> {
-  refuseLongTexts({ title: request.title, body: request.body }, dialect.limits, dialect.api);
-  const opened = await open(dialect, request);
-  if ("made" in opened) {
-    return readPullRequest(opened.made, parse, dialect.api);
-  }
-  const found = await find(dialect, request);
-  if (found?.state !== "open") throw opened.refusal;
-  return found;
+  const { http, api, root, limits } = dialect;
+  const { head, base, title, body } = request;
+  refuseLongTexts({ title, body }, limits, api);
+  const question = {
+    method: "POST",
+    path: `${root}/pulls`,
+    body: { head, base, title, body },
+    action: "open a pull request",
+  } as const;
+  const answer = await http.send(question);
+  const found = DUPLICATE_STATUS.has(answer.status) ? await find(dialect, request) : undefined;
+  if (found?.state === "open") return found;
+  return readPullRequest(http.expect(answer, question), parse, api);
 }
 
 async function closePullRequest({ http, api, root }: ReposDialect, number: number): Promise<void> {
@@ -135,41 +143,7 @@ async function closePullRequest({ http, api, root }: ReposDialect, number: numbe
   http.expect(answer, question);
 }
 
-/** The new pull request, or the refusal that the forge gives for a second one, too. */
-async function open(
-  { http, root }: ReposDialect,
-  { head, base, title, body }: NewPullRequest,
-): Promise<{ readonly made: Json } | { readonly refusal: ForgeError }> {
-  const question = {
-    method: "POST",
-    path: `${root}/pulls`,
-    body: { head, base, title, body },
-    action: "open a pull request",
-  } as const;
-  const answer = await http.send(question);
-  return DUPLICATE_STATUS.has(answer.status)
-    ? { refusal: http.refusalOf(answer, question) }
-    : { made: http.expect(answer, question) };
-}
-
-async function label(
-  { http, root, chooseLabels }: ReposDialect,
-  number: number,
-  names: readonly string[],
-): Promise<void> {
-  const action = `label pull request ${number}`;
-  const labels = await chooseLabels(names, action);
-  await http.ask({
-    method: "POST",
-    path: `${root}/issues/${number}/labels`,
-    body: { labels },
-    action,
-  });
-}
-
-function parse(json: Json): {
-  readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
-} {
+function parse(json: Json): Found {
   return {
     number: numberAt(json, "number"),
     url: textAt(json, "html_url"),

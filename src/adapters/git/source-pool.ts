@@ -2,18 +2,17 @@ import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource, layFolderOver } from "../files/folder-source.ts";
-import { openSource } from "./source.ts";
+import { openSource, type SourceSurroundings } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
 type Repository = ReturnType<typeof openSource>;
-type Surroundings = Parameters<typeof openSource>[1];
 
 /** Lets stacks with the same URL, ref, credentials and trusted keys share a clone. It lies in the first stack's work folder. */
 export class SourcePool {
   readonly #shared = new Map<string, SharedRepository>();
 
-  open(config: SourceConfig, surroundings: Surroundings): SourcePort {
+  open(config: SourceConfig, surroundings: SourceSurroundings): SourcePort {
     // Every other setting is in the key, so that a stack never reads with the access of another.
     const key = JSON.stringify([
       { ...config, path: undefined, allowHosts: undefined, credentials: undefined },
@@ -34,7 +33,7 @@ export class SourcePool {
    */
   openPreviewed(
     config: SourceConfig,
-    surroundings: Surroundings,
+    surroundings: SourceSurroundings,
     preview: { readonly ref?: string; readonly folder?: string },
   ): SourcePort {
     const { ref, folder } = preview;

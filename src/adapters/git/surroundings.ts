@@ -2,33 +2,17 @@ import { dirname, join, resolve } from "node:path";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { seedRepository } from "./example/repository.ts";
 import { locateRepository } from "./remote/location.ts";
-import type { openSource } from "./source.ts";
-
-type Surroundings = Parameters<typeof openSource>[1];
+import type { SourceSurroundings } from "./source.ts";
 
 /** What a stack's repository is opened with: each stack has a work folder of its own. */
 export function chooseSurroundings(
   of: { readonly config: AgentConfig; readonly stack: StackConfig; readonly configFolder: string },
-  outside: Pick<
-    Surroundings,
-    "token" | "httpsProxy" | "noProxy" | "extraCaFile" | "searchPath" | "clock"
-  >,
-): Surroundings {
+  outside: Omit<SourceSurroundings, "workDir" | "configFolder" | "madeFrom">,
+): SourceSurroundings {
   const { config, stack, configFolder } = of;
-  const { token, httpsProxy, noProxy, extraCaFile, searchPath, clock } = outside;
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
   const madeFrom = locateExample(config, stack, configFolder)?.manifests;
-  return {
-    workDir,
-    configFolder,
-    token,
-    httpsProxy,
-    noProxy,
-    extraCaFile,
-    searchPath,
-    clock,
-    madeFrom,
-  };
+  return { ...outside, workDir, configFolder, madeFrom };
 }
 
 /** Whether a stack's source is the example repository: `made` just now, `there` from an earlier start, or another one. */

@@ -4,13 +4,16 @@ import { Agent, type Dispatcher } from "undici";
 import { openPool } from "./proxy.ts";
 
 /** Proxies are values of `HTTPS_PROXY` and `NO_PROXY`, read by main. */
-interface HttpsAccess {
-  /** PEM, trusted beside the usual roots. */
-  readonly ca: string | undefined;
+export interface NetworkSettings {
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
   /** The value of `NODE_EXTRA_CA_CERTS`. */
   readonly extraCaFile?: string | undefined;
+}
+
+interface HttpsAccess extends NetworkSettings {
+  /** PEM, trusted beside the usual roots. */
+  readonly ca: string | undefined;
   readonly connectTimeoutMs: number;
 }
 

@@ -9,7 +9,7 @@ import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { TokenFile } from "../files/token-file.ts";
-import { createHttpsAgent } from "../http/https-agent.ts";
+import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
 import { type Delivery, signatureHeader, slackBody } from "./payloads.ts";
 
 const QUEUE_LENGTH_MAX = 100;
@@ -18,14 +18,12 @@ const RETRY_DELAYS_MS = [1_000, 4_000, 15_000, 60_000];
 const RETRY_AFTER_MS_MAX = 60_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 
-interface ReceiverOptions {
+interface ReceiverOptions extends NetworkSettings {
   /** Names the receiver in the log, since its URL may be a secret. */
   readonly name: string;
   readonly cluster: string;
   readonly configFolder: string;
   readonly variables: Readonly<Record<string, string | undefined>>;
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
   readonly clock: ClockPort;
   readonly log: LogPort;
   readonly metrics: NotificationMetrics;

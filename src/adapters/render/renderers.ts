@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Renderer } from "../../ports/renderer.ts";
+import type { SourceSurroundings } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { helmRenderer } from "./helm/renderer.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
@@ -13,7 +14,7 @@ import { Access } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { Http } from "./remote/http.ts";
-import { Repositories, type Surroundings } from "./remote/repositories.ts";
+import { Repositories } from "./remote/repositories.ts";
 import { SOPS_PLACEHOLDERS } from "./sops/placeholders.ts";
 import { Sops } from "./sops/sops.ts";
 
@@ -27,7 +28,7 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  surroundings: Surroundings & { readonly isUnmerged?: boolean },
+  surroundings: SourceSurroundings & { readonly isUnmerged?: boolean },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {

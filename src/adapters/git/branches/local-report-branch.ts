@@ -5,21 +5,15 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { LedgerChange, LedgerPort } from "../../../ports/ledger-port.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";
-import {
-  type Committer,
-  readFilesAt,
-  type SignCommit,
-  writeCommit,
-} from "../store/commit-writer.ts";
+import type { Authorship } from "../signing/commit-signer.ts";
+import { readFilesAt, writeCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { type LedgerTry, retryLedgerCommit } from "./retry.ts";
 
 /** A ledger branch of a repository in a folder; hooks of that repository are not run. */
-interface LocalLedgerParts {
+interface LocalLedgerParts extends Authorship {
   readonly folder: string;
   readonly branch: string;
-  readonly committer: Committer;
-  readonly sign: SignCommit | undefined;
   readonly clock: ClockPort;
 }
 

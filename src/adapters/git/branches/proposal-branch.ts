@@ -11,8 +11,9 @@ import type {
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
+import type { Authorship } from "../signing/commit-signer.ts";
 import { parseGitCommit } from "../store/commit-format.ts";
-import { type Committer, commitTree, type SignCommit, stageFiles } from "../store/commit-writer.ts";
+import { commitTree, stageFiles } from "../store/commit-writer.ts";
 
 /**
  * The branch of a stack's pull request in the source's repository. Nothing is read or requested yet; its clone is one of its own.
@@ -21,11 +22,7 @@ import { type Committer, commitTree, type SignCommit, stageFiles } from "../stor
  */
 export function openOfferBranch(
   config: SourceConfig,
-  offer: {
-    readonly branch: string;
-    readonly committer: Committer;
-    readonly sign: SignCommit | undefined;
-  },
+  offer: Authorship & { readonly branch: string },
   surroundings: RepositorySurroundings & { readonly clock: ClockPort },
 ): OfferBranchPort {
   const { clock, configFolder, workDir } = surroundings;
@@ -41,12 +38,10 @@ export function openOfferBranch(
   return new GitOfferBranch({ ...offer, clone, clock });
 }
 
-interface OfferBranchParts {
+interface OfferBranchParts extends Authorship {
   /** Of the branch that is synced. */
   readonly clone: RemoteClone;
   readonly branch: string;
-  readonly committer: Committer;
-  readonly sign: SignCommit | undefined;
   readonly clock: ClockPort;
 }
 
@@ -68,7 +63,7 @@ class GitOfferBranch implements OfferBranchPort {
   }
 
   async rebuild(change: OfferChange): Promise<RebuiltOffer> {
-    const { clone, branch, clock } = this.#parts;
+    const { clone, branch, clock, committer, sign } = this.#parts;
     const { base, files, expected } = change;
     if ((await clone.findTip()) !== base) return { kind: "lost" };
     const staged = await clone.reading(async () => await stageFiles(clone.store, base, files));
@@ -76,7 +71,14 @@ class GitOfferBranch implements OfferBranchPort {
     const present = expected === undefined ? undefined : await this.#read(expected);
     const isThere = present?.tree === staged.tree && present.parents.join() === base;
     if (expected !== undefined && isThere) return { kind: "same", commit: expected };
-    const request = { ...this.#parts, store: clone.store, parent: base, change, atMs: clock.now() };
+    const request = {
+      store: clone.store,
+      parent: base,
+      change,
+      committer,
+      sign,
+      atMs: clock.now(),
+    };
     const commit = await clone.reading(async () => await commitTree(request, staged));
     const outcome = await clone.push({ commit, expected, branch });
     return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost" };

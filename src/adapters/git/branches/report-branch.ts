@@ -4,7 +4,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { LedgerPort } from "../../../ports/ledger-port.ts";
 import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
-import type { Committer, SignCommit } from "../store/commit-writer.ts";
+import type { Authorship } from "../signing/commit-signer.ts";
 import { LocalLedger } from "./local-report-branch.ts";
 import { GitLedger } from "./remote-report-branch.ts";
 
@@ -15,14 +15,10 @@ import { GitLedger } from "./remote-report-branch.ts";
  */
 export function openLedger(
   config: SourceConfig,
-  ledger: {
-    readonly branch: string;
-    readonly committer: Committer;
-    readonly sign?: SignCommit | undefined;
-  },
+  ledger: Authorship & { readonly branch: string },
   surroundings: RepositorySurroundings & { readonly clock: ClockPort },
 ): LedgerPort {
-  const { branch, committer, sign } = ledger;
+  const { branch } = ledger;
   if (branch === config.branch) {
     throw new SourceError(
       "unsupported",
@@ -31,13 +27,10 @@ export function openLedger(
   }
   const { clock, configFolder } = surroundings;
   const location = locateRepository(config.url, configFolder);
-  switch (location.kind) {
-    case "folder":
-      return new LocalLedger({ folder: location.path, branch, committer, sign, clock });
-    case "remote": {
-      const { url } = location;
-      const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
-      return new GitLedger({ clone, committer, sign, clock, where: `${url} ${branch}` });
-    }
+  if (location.kind === "folder") {
+    return new LocalLedger({ ...ledger, folder: location.path, clock });
   }
+  const { url } = location;
+  const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
+  return new GitLedger({ ...ledger, clone, clock, where: `${url} ${branch}` });
 }

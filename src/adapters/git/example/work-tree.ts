@@ -2,26 +2,7 @@ import fs from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { add, commit } from "isomorphic-git";
-
-/** An edit of a work tree, as a person makes it with an editor and `git commit -a`. */
-interface EditToCommit {
-  /** A repository with a work tree and a name to commit in. */
-  readonly repository: string;
-  readonly message: string;
-  /** What a file is to hold; the same text leaves it alone. */
-  readonly edit: (path: string, text: string) => string;
-}
-
-/** What became of it. */
-interface CommittedEdit {
-  readonly commit: string;
-  /** By path. */
-  readonly changes: readonly {
-    readonly path: string;
-    readonly before: string;
-    readonly after: string;
-  }[];
-}
+import type { CommittedEdit, EditToCommit } from "../../../ports/demo-stage.ts";
 
 /** Edits the files of a work tree and commits them. */
 export async function commitEdit({

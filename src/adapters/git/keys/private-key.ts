@@ -1,4 +1,5 @@
 import { createPrivateKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import { errorCode } from "../../files/errors.ts";
 import { SshFormatError, SshReader } from "./ssh-wire.ts";
 
 /** What a key file holds. */
@@ -20,7 +21,7 @@ export function parseSigningKey(text: string): ParsedKeyFile {
   try {
     return { kind: "key", key: createPrivateKey(text) };
   } catch (error) {
-    if (error instanceof Error && "code" in error) return { kind: "damaged" };
+    if (errorCode(error) !== undefined) return { kind: "damaged" };
     throw error;
   }
 }
@@ -52,9 +53,7 @@ function parseOpensshKey(bytes: Buffer): ParsedSshKey {
   } catch (error) {
     if (error instanceof SshFormatError) return { kind: "damaged" };
     // The numbers are none of such a key.
-    if (error instanceof Error && "code" in error && String(error.code).startsWith("ERR_")) {
-      return { kind: "damaged" };
-    }
+    if (errorCode(error)?.startsWith("ERR_") === true) return { kind: "damaged" };
     throw error;
   }
 }

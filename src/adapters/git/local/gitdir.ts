@@ -1,7 +1,6 @@
-import { stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
-import { readTextFile } from "./ref-files.ts";
+import { isFolder, readTextFile } from "./ref-files.ts";
 
 /**
  * The Git folder with the objects and branches of a repository's folder: of a bare repository, a work tree, or a linked work tree.
@@ -61,22 +60,5 @@ async function checkFormat(gitdir: string, folder: string): Promise<void> {
       "unsupported",
       `${folder}: Git alternates are not supported; run git repack -a -d and remove objects/info/alternates`,
     );
-  }
-}
-
-async function isFolder(path: string): Promise<boolean> {
-  try {
-    return (await stat(path)).isDirectory();
-  } catch (error) {
-    switch (error instanceof Error && "code" in error ? error.code : "") {
-      case "ENOENT":
-      case "ENOTDIR":
-        return false;
-      case "EACCES":
-      case "EPERM":
-        throw new SourceError("forbidden", `${path} cannot be read`, error);
-      default:
-        throw error;
-    }
   }
 }

@@ -1,6 +1,16 @@
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+} from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
+import { errorCode } from "../../files/errors.ts";
 import type { GitRef } from "../store/refs.ts";
 
 const SYMBOLIC_STEPS_MAX = 5;
@@ -42,7 +52,7 @@ export async function listLocalRefs(gitdir: string, prefix: string): Promise<rea
 async function listLooseRefs(gitdir: string, namespace: string): Promise<readonly string[]> {
   const folder = join(gitdir, namespace);
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
+    if (errorCode(error) === "ENOENT") return [];
     throw new SourceError("forbidden", `${folder} cannot be read`, error);
   });
   const names = entries.map(async (entry) =>
@@ -65,18 +75,26 @@ export async function readTextFile(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
-    switch (error instanceof Error && "code" in error ? error.code : "") {
-      case "ENOENT":
-      case "ENOTDIR":
-      case "EISDIR":
-        return "";
-      case "EACCES":
-      case "EPERM":
-        throw new SourceError("forbidden", `${path} cannot be read`, error);
-      default:
-        throw error;
-    }
+    if (errorCode(error) !== "EISDIR") requireMissing(error, path);
+    return "";
   }
+}
+
+export async function isFolder(path: string): Promise<boolean> {
+  try {
+    return (await stat(path)).isDirectory();
+  } catch (error) {
+    requireMissing(error, path);
+    return false;
+  }
+}
+
+/** Throws unless the error says that nothing is at the path. */
+function requireMissing(error: unknown, path: string): void {
+  const code = errorCode(error);
+  if (code === "ENOENT" || code === "ENOTDIR") return;
+  if (code !== "EACCES" && code !== "EPERM") throw error;
+  throw new SourceError("forbidden", `${path} cannot be read`, error);
 }
 
 /** A branch to be moved from the commit it is expected at. */
@@ -108,14 +126,9 @@ export async function updateRef(update: RefUpdate): Promise<"updated" | "moved">
     await rename(lock, path);
     return "updated";
   } catch (error) {
-    switch (codeOf(error)) {
-      case "EISDIR":
-      case "ENOTEMPTY":
-      case "EEXIST":
-        throw inTheWay(update.ref);
-      default:
-        throw error;
-    }
+    const code = errorCode(error);
+    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST") throw inTheWay(update.ref);
+    throw error;
   } finally {
     await file.close();
     // After the rename there is none; otherwise it is ours.
@@ -128,20 +141,12 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
     await mkdir(dirname(lock), { recursive: true });
     return await open(lock, "wx");
   } catch (error) {
-    switch (codeOf(error)) {
-      case "ENOENT":
-        // git removed the empty folder between our two calls.
-        return undefined;
-      case "EEXIST":
-        if (error instanceof Error && "syscall" in error && error.syscall === "open") {
-          return undefined;
-        }
-        throw inTheWay(ref);
-      case "ENOTDIR":
-        throw inTheWay(ref);
-      default:
-        throw error;
-    }
+    const code = errorCode(error);
+    // git removed the empty folder between our two calls.
+    if (code === "ENOENT") return undefined;
+    const isOpening = error instanceof Error && "syscall" in error && error.syscall === "open";
+    if (code === "EEXIST" && isOpening) return undefined;
+    throw code === "EEXIST" || code === "ENOTDIR" ? inTheWay(ref) : error;
   }
 }
 
@@ -159,8 +164,4 @@ function inTheWay(ref: string): SourceError {
     "push-refused",
     `${ref} conflicts with an existing branch (Git cannot have both a and a/b); rename one of them`,
   );
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
 }

@@ -31,7 +31,7 @@ export class RefWatcher {
   #value: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
   #watched = "";
-  #cancel: () => void = doNothing;
+  #cancel: (() => void) | undefined;
   #isSoon = false;
   #isStopped = false;
 
@@ -42,7 +42,7 @@ export class RefWatcher {
 
   stop(): void {
     this.#isStopped = true;
-    this.#cancel();
+    this.#cancel?.();
     this.#closeWatchers();
   }
 
@@ -66,7 +66,7 @@ export class RefWatcher {
   }
 
   #lookAfter(delayMs: number): void {
-    this.#cancel();
+    this.#cancel?.();
     this.#cancel = this.#watch.clock.after(delayMs, () => void this.#look());
   }
 
@@ -114,8 +114,4 @@ export class RefWatcher {
 function foldersOf(ref: string): readonly string[] {
   const parent = dirname(ref);
   return parent === "." ? [] : [...foldersOf(parent), parent];
-}
-
-function doNothing(): void {
-  // Nothing is scheduled yet.
 }

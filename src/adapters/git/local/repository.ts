@@ -59,7 +59,7 @@ export class LocalRepository implements SourcePort {
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
-    return await this.#reading(commit, async (reader) => await reader.readTree(commit, "."));
+    return await this.readTree(commit, ".");
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {

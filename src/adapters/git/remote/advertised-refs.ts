@@ -4,7 +4,7 @@ import { type GitRef, HEADS } from "../store/refs.ts";
 import { bodyFrom, bytesOf, libraryUrl } from "../transport/transport.ts";
 
 /** A remote repository, for questions about its refs. */
-interface Remote {
+export interface Remote {
   readonly url: string;
   readonly http: HttpClient;
 }

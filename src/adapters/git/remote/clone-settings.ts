@@ -1,9 +1,10 @@
-import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/token-file.ts";
+import type { NetworkSettings } from "../../http/https-agent.ts";
 import { UndiciHttp } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -11,7 +12,7 @@ import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
 /** What main hands in for a stack's repository. Nothing here reads the environment. */
-export interface RepositorySurroundings {
+export interface RepositorySurroundings extends NetworkSettings {
   /** The stack's own folder. */
   readonly workDir: string;
   /** The folder of the config file; paths in the config are relative to it. */
@@ -20,10 +21,6 @@ export interface RepositorySurroundings {
   readonly token: string | undefined;
   /** Used only for a source that sets `githubApp`. */
   readonly githubApp?: { readGitToken(): Promise<string> } | undefined;
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
-  /** The value of `NODE_EXTRA_CA_CERTS`. */
-  readonly extraCaFile?: string | undefined;
   /** The value of PATH. */
   readonly searchPath: string;
   /** Throws `SourceError` for an HTTP redirect that must not be followed. */
@@ -42,7 +39,7 @@ export function openRemoteClone(
   const transport = openTransport({ ...source, url }, surroundings, limits);
   // All tags and commits share one clone, so that changing the pin leaves no old clone behind.
   const key = followsBranch(ref) ? ref.branch : "";
-  const name = createHash("sha256").update(`${url}\0${key}`).digest("hex").slice(0, 20);
+  const name = sha256Hex(`${url}\0${key}`).slice(0, 20);
   return new RemoteClone({
     url,
     ref,

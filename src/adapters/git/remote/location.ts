@@ -25,39 +25,34 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
     );
   }
   if (scheme === undefined) return { kind: "folder", path: resolve(baseFolder, url) };
-  switch (scheme) {
-    case "https":
-    case "http":
-      return { kind: "remote", url: checkedUrl(url, shown) };
-    default:
-      throw new SourceError(
-        "unsupported",
-        `${shown}: ${scheme}:// is not supported; use an HTTPS or SSH URL, or a local path`,
-      );
+  if (scheme === "https" || scheme === "http") {
+    return { kind: "remote", url: checkedUrl(url, shown) };
   }
+  throw unsupported(
+    shown,
+    `${scheme}:// is not supported; use an HTTPS or SSH URL, or a local path`,
+  );
 }
 
 function checkedUrl(written: string, shown: string): string {
-  if (!URL.canParse(written)) throw new SourceError("unsupported", `${shown}: invalid URL`);
+  if (!URL.canParse(written)) throw unsupported(shown, "invalid URL");
   const url = new URL(written);
   // A password with a slash in it makes a URL without a user: any @ is taken for credentials (in a path it is %40).
   if (written.includes("@")) {
-    throw new SourceError(
-      "unsupported",
-      `${shown}: credentials are not allowed in the URL; use source.username and source.tokenFile`,
+    throw unsupported(
+      shown,
+      "credentials are not allowed in the URL; use source.username and source.tokenFile",
     );
   }
   if (url.protocol === "http:" && !isLoopback(url.hostname)) {
-    throw new SourceError(
-      "unsupported",
-      `${shown}: plain HTTP is only allowed on loopback; use https://`,
-    );
+    throw unsupported(shown, "plain HTTP is only allowed on loopback; use https://");
   }
   if (url.search !== "" || url.hash !== "") {
-    throw new SourceError(
-      "unsupported",
-      `${shown}: a repository URL cannot have a query or fragment`,
-    );
+    throw unsupported(shown, "a repository URL cannot have a query or fragment");
   }
   return url.href.replace(/\/+$/, "");
+}
+
+function unsupported(shown: string, reason: string): SourceError {
+  return new SourceError("unsupported", `${shown}: ${reason}`);
 }

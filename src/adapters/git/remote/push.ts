@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type HttpClient, packObjects } from "isomorphic-git";
+import { packObjects } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
@@ -11,16 +11,14 @@ import {
   textOfPkt,
 } from "../transport/pkt-line.ts";
 import { bodyFrom, bytesOf } from "../transport/transport.ts";
-import { findRemoteTip } from "./advertised-refs.ts";
+import { findRemoteTip, type Remote } from "./advertised-refs.ts";
 
 /** `behind`: the branch is not where it was expected; look again and commit again. */
 export type PushOutcome = "pushed" | "behind";
 
 const TEXT_MAX = 500;
 
-interface PushRequest {
-  readonly url: string;
-  readonly http: HttpClient;
+interface PushRequest extends Remote {
   readonly mask: (text: string) => string;
   readonly gitdir: string;
   readonly cache: object;
@@ -57,12 +55,6 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   );
 }
 
-/** A repository to push to. */
-interface PushTarget {
-  readonly url: string;
-  readonly http: HttpClient;
-}
-
 /** One branch moves from where it is expected to a commit that the pack brings. */
 interface RefUpdate {
   readonly ref: string;
@@ -88,7 +80,7 @@ const CAPABILITIES = "report-status side-band-64k agent=lockstep";
  * @throws {SourceError} `unreachable` when the answer is not Git's.
  * @see https://git-scm.com/docs/http-protocol#_smart_server_response
  */
-async function findPushedRef(target: PushTarget, ref: string): Promise<string | undefined> {
+async function findPushedRef(target: Remote, ref: string): Promise<string | undefined> {
   const { url, http } = target;
   const answer = await http.request({
     url: `${url}/info/refs?service=${SERVICE}`,
@@ -110,7 +102,7 @@ async function findPushedRef(target: PushTarget, ref: string): Promise<string | 
  * @see https://git-scm.com/docs/pack-protocol#_pushing_data_to_a_server
  */
 async function updateRemoteRef(
-  { url, http }: PushTarget,
+  { url, http }: Remote,
   { ref, expected, commit, pack }: RefUpdate,
 ): Promise<PushAnswer> {
   const command = `${expected ?? NO_COMMIT} ${commit} ${ref}\0${CAPABILITIES}`;

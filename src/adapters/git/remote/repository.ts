@@ -37,7 +37,7 @@ export class RemoteRepository implements SourcePort {
   }
 
   async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
-    return await this.#reading(commit, async () => await this.#reader.readTree(commit, "."));
+    return await this.readTree(commit, ".");
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
@@ -69,10 +69,9 @@ export class RemoteRepository implements SourcePort {
     return await this.#relateHere(commit, other);
   }
 
+  /** A remote repository never calls, so there is nothing to stop. */
   watch(): () => void {
-    return () => {
-      // A remote repository never calls, so there is nothing to stop.
-    };
+    return () => undefined;
   }
 
   async close(): Promise<void> {

@@ -3,6 +3,7 @@ import { open } from "node:fs/promises";
 import { resolve } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { errorCode } from "../../files/errors.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
 import type { Committer, SignCommit } from "../store/commit-writer.ts";
 import { signWithSsh } from "./ssh-signature.ts";
@@ -63,7 +64,7 @@ async function readText(path: string): Promise<string> {
       await file.close();
     }
   } catch (error) {
-    const reason = REASONS.get(error instanceof Error && "code" in error ? error.code : undefined);
+    const reason = REASONS.get(errorCode(error));
     if (reason === undefined) throw error;
     throw refuse(path, reason, error);
   }
@@ -73,13 +74,18 @@ function refuse(path: string, what: string, cause?: unknown): SourceError {
   return new SourceError("no-signature", `the signing key ${path} ${what}`, cause);
 }
 
+export interface Authorship {
+  readonly committer: Committer;
+  readonly sign?: SignCommit | undefined;
+}
+
 /** Who makes a stack's commits, and how they are signed. */
 export function chooseCommitter(
   config: Pick<AgentConfig, "agent" | "cluster">,
   { reports }: StackConfig,
   /** The folder of the config file. */
   configFolder: string,
-): { readonly committer: Committer; readonly sign: SignCommit | undefined } {
+): Authorship {
   const { author, trailers, signingKeyFile } = reports;
   const { name: manager } = config.agent;
   const { name = `Lockstep (${manager})`, email = `${manager}@${config.cluster.name}` } =

@@ -37,30 +37,26 @@ export function signWithSsh(text: string, key: KeyObject): string | undefined {
 }
 
 function describeKey(key: KeyObject): SshKey | undefined {
-  const type = key.asymmetricKeyType ?? "";
-  return DESCRIPTIONS.get(type)?.(key, () => createPublicKey(key).export({ format: "jwk" }));
+  if (key.asymmetricKeyType === "ed25519") return describeEdwards(key);
+  if (key.asymmetricKeyType === "ec") return describePoint(key);
+  return key.asymmetricKeyType === "rsa" ? describeRsa(key) : undefined;
 }
 
-const DESCRIPTIONS: ReadonlyMap<
-  string,
-  (key: KeyObject, read: () => JsonWebKey) => SshKey | undefined
-> = new Map([
-  ["ed25519", describeEdwards],
-  ["ec", describePoint],
-  ["rsa", describeRsa],
-]);
+function publicJwk(key: KeyObject): JsonWebKey {
+  return createPublicKey(key).export({ format: "jwk" });
+}
 
-function describeEdwards(key: KeyObject, read: () => JsonWebKey): SshKey {
+function describeEdwards(key: KeyObject): SshKey {
   const type = sshString("ssh-ed25519");
   return {
-    publicKey: Buffer.concat([type, sshString(numberOf(read().x))]),
+    publicKey: Buffer.concat([type, sshString(numberOf(publicJwk(key).x))]),
     sign: (data) => Buffer.concat([type, sshString(sign(undefined, data, key))]),
   };
 }
 
 /** The key's type says nothing about the hash; the signature's does. @see https://www.rfc-editor.org/rfc/rfc8332 */
-function describeRsa(key: KeyObject, read: () => JsonWebKey): SshKey {
-  const { e, n } = read();
+function describeRsa(key: KeyObject): SshKey {
+  const { e, n } = publicJwk(key);
   return {
     publicKey: Buffer.concat([
       sshString("ssh-rsa"),
@@ -79,8 +75,8 @@ const CURVES: ReadonlyMap<string, { readonly name: string; readonly hash: string
   ["P-521", { name: "nistp521", hash: "sha512" }],
 ]);
 
-function describePoint(key: KeyObject, read: () => JsonWebKey): SshKey | undefined {
-  const { crv = "", x, y } = read();
+function describePoint(key: KeyObject): SshKey | undefined {
+  const { crv = "", x, y } = publicJwk(key);
   const curve = CURVES.get(crv);
   if (curve === undefined) return undefined;
   const type = sshString(`ecdsa-sha2-${curve.name}`);

@@ -3,14 +3,14 @@ import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git
 import { type Dispatcher, request } from "undici";
 import { SourceError } from "../../../core/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
-import { singleHeaders } from "../../http/headers.ts";
-import { createHttpsAgent } from "../../http/https-agent.ts";
+import { createHttpsAgent, type NetworkSettings } from "../../http/https-agent.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
+import { readChunks, singleHeaders } from "../../http/response.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
 
 /** How to reach one repository. Proxies are values of `HTTPS_PROXY` and `NO_PROXY`, read by main. */
-interface HttpAccess {
+interface HttpAccess extends NetworkSettings {
   readonly url: string;
   readonly username: string | undefined;
   /** Read before each request; `undefined` for anonymous access. */
@@ -20,10 +20,6 @@ interface HttpAccess {
   readonly checkRedirect?: (url: URL) => void;
   /** PEM file, trusted beside the usual roots. */
   readonly caFile: string | undefined;
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
-  /** The value of `NODE_EXTRA_CA_CERTS`. */
-  readonly extraCaFile?: string | undefined;
   readonly connectTimeoutMs: number;
   /** The longest silence before and inside an answer. */
   readonly silenceTimeoutMs: number;
@@ -113,7 +109,11 @@ export class UndiciHttp implements Transport {
     if (response.statusCode !== 200) {
       throw statusError(response.statusCode, await this.#readErrorText(response), this.#access);
     }
-    const chunks = await this.#readBody(response.body, budget.responseBytesMax);
+    const chunks = await readChunks(response.body, budget.responseBytesMax);
+    if (chunks === undefined) {
+      const message = `${this.#access.url}: the response is larger than ${budget.responseBytesMax} bytes`;
+      throw new SourceError("too-large", message);
+    }
     const said = findErrorPacket(chunks);
     if (said !== undefined) {
       throw serverError(this.#access.url, this.mask(said), exchange.method === "GET");
@@ -186,25 +186,9 @@ export class UndiciHttp implements Transport {
 
   /** The server's explanation, such as a single sign-on notice. Web pages are not quoted. */
   async #readErrorText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
-    const chunks = await this.#readBody(body, ERROR_BYTES_MAX).catch(() => []);
+    const chunks = await readChunks(body, ERROR_BYTES_MAX).catch(() => undefined);
     if (String(headers["content-type"]).includes("html")) return "";
-    return quoteServer(this.mask(Buffer.concat(chunks).toString("utf8")));
-  }
-
-  async #readBody(body: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer[]> {
-    const chunks: Buffer[] = [];
-    let size = 0;
-    for await (const chunk of body) {
-      size += chunk.length;
-      if (size > bytesMax) {
-        throw new SourceError(
-          "too-large",
-          `${this.#access.url}: the response is larger than ${bytesMax} bytes`,
-        );
-      }
-      chunks.push(chunk);
-    }
-    return chunks;
+    return quoteServer(this.mask(Buffer.concat(chunks ?? []).toString("utf8")));
   }
 
   /** `<new>/info/refs?service=…` after a redirect tells the repository's new place. */

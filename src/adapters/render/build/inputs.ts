@@ -1,10 +1,10 @@
-import { createHash } from "node:crypto";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import { foldersAbove } from "../../../core/manifest/files/source-tree.ts";
 import { RenderError } from "../../../core/render/error.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
 import { escapeTemplate } from "../sops/template.ts";
 import { unpackChart } from "./archive.ts";
@@ -77,9 +77,7 @@ export class Inputs {
   /** Identifies the inputs together with the arguments of the build. */
   digest(args: readonly string[]): string {
     const files = Array.from(this.#files, ([path, { file }]) => [path, file.path, file.id]);
-    return createHash("sha256")
-      .update(JSON.stringify([args, files, [...this.#links]]))
-      .digest("hex");
+    return sha256Hex(JSON.stringify([args, files, [...this.#links]]));
   }
 
   async load(sops: Pick<Sops, "decrypt">): Promise<Loaded> {

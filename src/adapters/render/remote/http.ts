@@ -3,16 +3,16 @@ import { request } from "undici";
 import { SourceError } from "../../../core/base/errors.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
-import { createHttpsAgent } from "../../http/https-agent.ts";
+import { errorCode } from "../../files/errors.ts";
+import { createHttpsAgent, type NetworkSettings } from "../../http/https-agent.ts";
+import { readChunks } from "../../http/response.ts";
 import type { Access } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
 const BODY_MIB_MAX = 128;
 const CONNECT_TIMEOUT_MS = 10_000;
 
-interface Network {
-  readonly httpsProxy: string | undefined;
-  readonly noProxy: string | undefined;
+interface Network extends NetworkSettings {
   readonly timeoutMs: number;
 }
 
@@ -90,14 +90,18 @@ export class Http {
     try {
       const headers = { accept, authorization, "user-agent": "lockstep" };
       const response = await request(url, { dispatcher, signal, headers });
-      const body = await readBody(response.body, { url, where });
+      const chunks = await readChunks(response.body, BODY_MIB_MAX * 2 ** 20);
+      if (chunks === undefined) {
+        throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
+      }
+      const body = Buffer.concat(chunks);
       return { url, status: response.statusCode, headers: response.headers, body };
     } catch (error) {
       if (error instanceof RenderError) throw error;
       if (signal.aborted) {
         throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
       }
-      const code = error instanceof Error && "code" in error ? String(error.code) : "no connection";
+      const code = errorCode(error) ?? "no connection";
       throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
     } finally {
       await dispatcher.destroy();
@@ -131,17 +135,4 @@ export function downloadError({ url, where }: Download, reason: string): RenderE
 /** Leaves out the user and the query, which can hold credentials. */
 function describe(url: URL, reason: string): string {
   return `cannot download ${url.origin}${url.pathname}: ${reason}`;
-}
-
-async function readBody(body: AsyncIterable<Buffer>, download: Download): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of body) {
-    size += chunk.length;
-    if (size > BODY_MIB_MAX * 2 ** 20) {
-      throw downloadError(download, `larger than ${BODY_MIB_MAX} MiB`);
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }

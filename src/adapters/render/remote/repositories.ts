@@ -5,15 +5,13 @@ import { checkBranch } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { openSource } from "../../git/source.ts";
+import { openSource, type SourceSurroundings } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";
 import type { Access } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
 const OPEN_MAX = 100;
 const PINNED = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
-
-export type Surroundings = Parameters<typeof openSource>[1];
 
 interface Revision {
   readonly url: string;
@@ -23,7 +21,7 @@ interface Revision {
 interface Parts {
   /** The stack's own source. Its SSH key serves all hosts, and its token its own host. */
   readonly source: SourceConfig;
-  readonly surroundings: Surroundings;
+  readonly surroundings: SourceSurroundings;
   readonly access: Access;
   readonly cache: DownloadCache;
 }
@@ -81,7 +79,7 @@ export class Repositories {
   #connect(
     { url, ref }: Revision,
     server: URL,
-    local: Pick<Surroundings, "workDir" | "token">,
+    local: Pick<SourceSurroundings, "workDir" | "token">,
   ): SourcePort {
     const { source, surroundings, access } = this.#parts;
     const own = serverOf(source.url)?.href === server.href ? source : undefined;
