@@ -8,7 +8,15 @@ import type { ReceiverConfig } from "../documents/notification.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
-import type { DecryptionSettings, HelmSettings, RemoteSettings } from "../render/settings.ts";
+import type { AllowRule } from "../ownership/rules/allow-rules.ts";
+import type { IgnoreRule } from "../released/ignore-rule.ts";
+import type {
+  DecryptionSettings,
+  HelmSettings,
+  RemoteHost,
+  RemoteSettings,
+} from "../render/settings.ts";
+import type { RestartSettings } from "../restart/rules.ts";
 import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
 
@@ -43,12 +51,7 @@ export interface HooksConfig {
   readonly secretEnv: string | undefined;
 }
 
-export interface ExternalHost {
-  /** In lower case; an IPv6 address without brackets. */
-  readonly host: string;
-  /** `undefined`: any. */
-  readonly port: number | undefined;
-}
+export type ExternalHost = RemoteHost;
 
 export interface ClusterConfig {
   readonly name: string;
@@ -137,16 +140,7 @@ export interface StackConfig {
   /** The forge whose pull requests are previewed; `undefined` if previews are off. */
   readonly previews?: PullRequestConfig | undefined;
   readonly notifications?: readonly ReceiverConfig[] | undefined;
-  readonly secrets: {
-    readonly watch: "labelled" | "all" | "off";
-    readonly windowMs: number;
-    readonly imagePullSecrets: boolean;
-    readonly rollAtOnce: number;
-    readonly budget: number;
-    readonly duringRollout: "restart" | "wait";
-    /** Where custom kinds have a pod template. */
-    readonly templates: readonly { readonly kind: string; readonly path: readonly string[] }[];
-  };
+  readonly secrets: RestartSettings;
   readonly reports: {
     readonly path: string;
     /** With `{cluster}` and `{stack}` already filled in. */
@@ -199,27 +193,12 @@ export interface WrittenHealth extends HealthRule {
 }
 
 /** A rule of `ownership.allow`; `manager` is an exact name, `prefix*` or `/regex/` (checked to compile). */
-export interface WrittenAllowRule {
+export interface WrittenAllowRule extends Omit<AllowRule, "manager" | "integration"> {
   readonly manager: string;
-  readonly operation: "Apply" | "Update" | undefined;
-  /** Kind keys (`Deployment.apps`); empty: all. */
-  readonly kinds: readonly string[];
-  /** Path patterns; empty: all. */
-  readonly paths: readonly string[];
-  readonly addsOnly?: boolean | undefined;
-  readonly marker?: string | undefined;
-  readonly annotation?: string | undefined;
-  readonly reason?: string | undefined;
 }
 
 /** A rule of `ignore`; `manager` as in an allow rule. */
-export interface WrittenIgnoreRule {
-  /** Kind keys (`Deployment.apps`); empty: all. */
-  readonly kinds: readonly string[];
-  /** Names of objects, `*` for any text; empty: all. */
-  readonly names: readonly string[];
-  /** A path pattern. */
-  readonly path: string;
+export interface WrittenIgnoreRule extends Pick<IgnoreRule, "kinds" | "names" | "path"> {
   readonly manager: string | undefined;
   /** RFC 3339. */
   readonly until: string | undefined;

@@ -1,5 +1,4 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import type { StackConfig } from "../config/agent-config.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf, labelOf } from "../object/live-object.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
@@ -22,6 +21,12 @@ export interface RestartRules {
   readonly duringRollout: "restart" | "wait";
   /** By kind key: where custom kinds have a pod template. */
   readonly templates: ReadonlyMap<string, readonly string[]>;
+}
+
+/** The same as the config holds it. */
+export interface RestartSettings extends Omit<RestartRules, "templates"> {
+  /** Where custom kinds have a pod template. */
+  readonly templates: readonly { readonly kind: string; readonly path: readonly string[] }[];
 }
 
 const TEMPLATE = ["spec", "template"] as const;
@@ -50,8 +55,6 @@ export function isLabelled(source: JsonObject, agent: string): boolean {
 }
 
 /** Where custom kinds have a pod template, from the config. */
-export function compileTemplates({
-  templates,
-}: Pick<StackConfig["secrets"], "templates">): PodTemplates {
+export function compileTemplates({ templates }: Pick<RestartSettings, "templates">): PodTemplates {
   return new Map(templates.map(({ kind, path }) => [kind, path]));
 }

@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
 export const PERCONA: Integration = {
   name: "Percona",
@@ -74,20 +75,8 @@ export const PERCONA: Integration = {
       },
       {
         kinds: ["*.pxc.percona.com", "*.psmdb.percona.com"],
-        secrets: [
-          "spec.**.secretName",
-          "spec.**.sources.secret",
-          "spec.**.secretKeyRef",
-          "spec.**.envFrom.secretRef",
-          "spec.**.imagePullSecrets[]",
-          "spec.**.caBundle",
-          "spec.source.credentialsSecret",
-        ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        secrets: [...POD_SECRETS, "spec.**.caBundle", "spec.source.credentialsSecret"],
+        configMaps: POD_CONFIG_MAPS,
         uidLabel: false,
       },
     ],

@@ -1,5 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 
+const FAILED = `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`;
+
 export const STRIMZI: Integration = {
   name: "Strimzi",
   sources: [
@@ -17,14 +19,14 @@ export const STRIMZI: Integration = {
     {
       kind: "KafkaRebalance.kafka.strimzi.io",
       ready: `condition(Ready) || condition(ProposalReady) || metadata.annotations["strimzi.io/rebalance-template"] == "true"`,
-      failed: `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`,
+      failed: FAILED,
       observedGeneration: "optional",
     },
     {
       kind: "*.kafka.strimzi.io",
       ready: "condition(Ready)",
       progressing: "condition(NotReady) || condition(ReconciliationPaused)",
-      failed: `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`,
+      failed: FAILED,
     },
   ],
   associations: [

@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
 export const ZALANDO_POSTGRES: Integration = {
   name: "Zalando Postgres",
@@ -34,11 +35,7 @@ export const ZALANDO_POSTGRES: Integration = {
           "spec.**.secretKeyRef",
           "spec.**.envFrom.secretRef",
         ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        configMaps: POD_CONFIG_MAPS,
       },
     ],
   },

@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
 const ANALYSIS = {
   ready: `status.phase == "Successful"`,
@@ -39,11 +40,7 @@ export const ARGO_ROLLOUTS: Integration = {
       {
         kinds: ["AnalysisTemplate.argoproj.io"],
         secrets: ["spec.**.secretKeyRef", "spec.**.secretRef", "spec.**.secretName"],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        configMaps: POD_CONFIG_MAPS,
       },
     ],
   },

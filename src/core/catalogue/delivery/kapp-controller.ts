@@ -1,5 +1,11 @@
 import type { Integration } from "../schema/integration.ts";
 
+const KINDS = [
+  "App.kappctrl.k14s.io",
+  "PackageInstall.packaging.carvel.dev",
+  "PackageRepository.packaging.carvel.dev",
+];
+
 const RECONCILED = {
   ready: "condition(ReconcileSucceeded)",
   failed: "condition(ReconcileFailed)",
@@ -11,11 +17,7 @@ export const KAPP_CONTROLLER: Integration = {
     "https://github.com/carvel-dev/kapp-controller/blob/HEAD/pkg/apis/kappctrl/v1alpha1/status.go",
     "https://github.com/carvel-dev/kapp-controller/tree/HEAD/config",
   ],
-  health: [
-    { kind: "App.kappctrl.k14s.io", ...RECONCILED },
-    { kind: "PackageInstall.packaging.carvel.dev", ...RECONCILED },
-    { kind: "PackageRepository.packaging.carvel.dev", ...RECONCILED },
-  ],
+  health: KINDS.map((kind) => ({ kind, ...RECONCILED })),
   associations: ["App.kappctrl.k14s.io", "PackageInstall.packaging.carvel.dev"].map((kind) => ({
     kind,
     field: "spec.serviceAccountName",
@@ -26,11 +28,7 @@ export const KAPP_CONTROLLER: Integration = {
   secrets: {
     references: [
       {
-        kinds: [
-          "App.kappctrl.k14s.io",
-          "PackageInstall.packaging.carvel.dev",
-          "PackageRepository.packaging.carvel.dev",
-        ],
+        kinds: KINDS,
         secrets: ["spec.**.secretRef", "spec.**.*SecretRef"],
         configMaps: ["spec.**.configMapRef"],
       },

@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
 const EVENTING = { ready: "condition(Ready)" } as const;
 
@@ -61,18 +62,8 @@ export const KNATIVE: Integration = {
     references: [
       {
         kinds: ["*.serving.knative.dev"],
-        secrets: [
-          "spec.**.secretName",
-          "spec.**.sources.secret",
-          "spec.**.secretKeyRef",
-          "spec.**.envFrom.secretRef",
-          "spec.**.imagePullSecrets[]",
-        ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        secrets: POD_SECRETS,
+        configMaps: POD_CONFIG_MAPS,
       },
       { kinds: ["Broker.eventing.knative.dev"], configMaps: ["spec.config"], uidLabel: false },
       {
@@ -82,18 +73,8 @@ export const KNATIVE: Integration = {
       },
       {
         kinds: ["JobSink.sinks.knative.dev"],
-        secrets: [
-          "spec.**.secretName",
-          "spec.**.sources.secret",
-          "spec.**.secretKeyRef",
-          "spec.**.envFrom.secretRef",
-          "spec.**.imagePullSecrets[]",
-        ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        secrets: POD_SECRETS,
+        configMaps: POD_CONFIG_MAPS,
         uidLabel: false,
       },
     ],

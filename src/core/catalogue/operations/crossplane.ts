@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
 /** Healthy is false, with the same reason, while the package starts. */
 const PACKAGE = {
@@ -101,17 +102,9 @@ export const CROSSPLANE: Integration = {
           "spec.packagePullSecrets[]",
           "spec.**.pullSecretRef",
           "spec.**.key.secretRef",
-          "spec.**.secretName",
-          "spec.**.sources.secret",
-          "spec.**.secretKeyRef",
-          "spec.**.envFrom.secretRef",
-          "spec.**.imagePullSecrets[]",
+          ...POD_SECRETS,
         ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        configMaps: POD_CONFIG_MAPS,
         namespace: "crossplane-system",
       },
     ],

@@ -1,4 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
+import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
 const SCALER = {
   ready: "condition(Ready)",
@@ -56,11 +57,7 @@ export const KEDA: Integration = {
           "spec.**.sources.secret",
           "spec.**.imagePullSecrets[]",
         ],
-        configMaps: [
-          "spec.**.configMap",
-          "spec.**.configMapKeyRef",
-          "spec.**.envFrom.configMapRef",
-        ],
+        configMaps: POD_CONFIG_MAPS,
         uidLabel: false,
       },
       // The operator's own namespace in a default installation.

@@ -1,5 +1,12 @@
 import type { Integration } from "../schema/integration.ts";
 
+const SERVERS = [
+  "Prometheus.monitoring.coreos.com",
+  "PrometheusAgent.monitoring.coreos.com",
+  "Alertmanager.monitoring.coreos.com",
+  "ThanosRuler.monitoring.coreos.com",
+];
+
 const SERVER = {
   version: { declared: "spec.version" },
   ready: "condition(Available)",
@@ -14,10 +21,7 @@ export const PROMETHEUS: Integration = {
     "https://github.com/prometheus-operator/prometheus-operator/tree/HEAD/example/prometheus-operator-crd",
   ],
   health: [
-    { kind: "Prometheus.monitoring.coreos.com", ...SERVER },
-    { kind: "PrometheusAgent.monitoring.coreos.com", ...SERVER },
-    { kind: "Alertmanager.monitoring.coreos.com", ...SERVER },
-    { kind: "ThanosRuler.monitoring.coreos.com", ...SERVER },
+    ...SERVERS.map((kind) => ({ kind, ...SERVER })),
     // Monitors, probes and rules have a status only behind a feature gate.
     {
       kind: "*.monitoring.coreos.com",
@@ -29,10 +33,7 @@ export const PROMETHEUS: Integration = {
     references: [
       {
         kinds: [
-          "Prometheus.monitoring.coreos.com",
-          "PrometheusAgent.monitoring.coreos.com",
-          "Alertmanager.monitoring.coreos.com",
-          "ThanosRuler.monitoring.coreos.com",
+          ...SERVERS,
           "ServiceMonitor.monitoring.coreos.com",
           "PodMonitor.monitoring.coreos.com",
           "Probe.monitoring.coreos.com",
@@ -50,12 +51,7 @@ export const PROMETHEUS: Integration = {
         configMaps: ["spec.**.configMap"],
       },
       {
-        kinds: [
-          "Prometheus.monitoring.coreos.com",
-          "PrometheusAgent.monitoring.coreos.com",
-          "Alertmanager.monitoring.coreos.com",
-          "ThanosRuler.monitoring.coreos.com",
-        ],
+        kinds: SERVERS,
         secrets: [
           "spec.secrets[]",
           "spec.*Configs",

@@ -1,19 +1,15 @@
 import type { Problem } from "../../base/problem.ts";
-import { type Json, listAt, objectAt, type Step, textAt, valueAt } from "../../object/json.ts";
+import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
+import { isSshUrl } from "../../source/address.ts";
+import type { Listen } from "../agent-config.ts";
 import { findStackBranches, isSameRef } from "../values/git.ts";
 import { parseListen } from "../values/network.ts";
-import { findSourceConflicts } from "../values/source-keys.ts";
 import { CHECK_TEXT } from "../values/text.ts";
+import { type Conflict, conflictAt } from "./issues.ts";
 import { findHealthFaults, findKindFaults } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
 import { findPullRequestFaults } from "./pull-request-conflicts.ts";
 import { findOrderConflicts } from "./stack-order.ts";
-
-interface Conflict {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
-}
 
 /**
  * Finds keys that contradict each other. Works on the text's own values, so that these problems are told
@@ -46,11 +42,11 @@ function findSameNames(stacks: readonly Json[]): readonly Conflict[] {
   return names.flatMap((name, index) =>
     name !== undefined && names.indexOf(name) < index
       ? [
-          {
-            path: ["stacks", index, "name"],
-            what: `stacks[${index}].name is already used by stacks[${names.indexOf(name)}]`,
-            expected: "a unique name",
-          },
+          conflictAt(
+            ["stacks", index, "name"],
+            `is already used by stacks[${names.indexOf(name)}]`,
+            "a unique name",
+          ),
         ]
       : [],
   );
@@ -63,12 +59,13 @@ function findLedgerFaults(config: Json, stacks: readonly Json[]): readonly Confl
     branches
       .filter((other) => other.url === mine.url && isSameRef(mine.ledger, other.source))
       .slice(0, 1)
-      .map((other) => ({
-        path: ["stacks", mine.index, "reports", "branch"],
-        what: `stacks[${mine.index}].reports.branch conflicts with the source branch of stacks[${other.index}] in the same repository`,
-        expected:
+      .map((other) =>
+        conflictAt(
+          ["stacks", mine.index, "reports", "branch"],
+          `conflicts with the source branch of stacks[${other.index}] in the same repository`,
           "a dedicated branch: the names must differ, and neither may be a path prefix of the other",
-      })),
+        ),
+      ),
   );
 }
 
@@ -92,18 +89,26 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
     reports.value !== "." &&
     `${source.value}/`.startsWith(`${reports.value}/`)
   ) {
-    found.push({
-      path: ["stacks", index, "source", "path"],
-      what: `stacks[${index}].source.path is inside reports.path, where manifests are not synced`,
-      expected: "a folder outside reports.path",
-    });
+    found.push(
+      conflictAt(
+        ["stacks", index, "source", "path"],
+        "is inside reports.path, where manifests are not synced",
+        "a folder outside reports.path",
+      ),
+    );
   }
   return found;
 }
 
+function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined> {
+  return {
+    page: parseListen(textAt(config, "agent", "page") ?? "127.0.0.1:8080"),
+    probes: parseListen(textAt(config, "agent", "probes") ?? "0.0.0.0:8081"),
+  };
+}
+
 function findSamePorts(config: Json): readonly Conflict[] {
-  const page = parseListen(textAt(config, "agent", "page") ?? "127.0.0.1:8080");
-  const probes = parseListen(textAt(config, "agent", "probes") ?? "0.0.0.0:8081");
+  const { page, probes } = addressesOf(config);
   // Port 0 is another one each time.
   if (page === undefined || page.port !== probes?.port || page.port === 0) return [];
   const key = valueAt(config, "agent", "probes") === undefined ? "page" : "probes";
@@ -122,61 +127,49 @@ function findIdleClusterKeys(config: Json): readonly Conflict[] {
   if (connect !== "in-cluster" && connect !== "embedded") return [];
   return ["kubeconfig", "context"]
     .filter((key) => valueAt(config, "cluster", key) !== undefined)
-    .map((key) => ({
-      path: ["cluster", key],
-      what: `cluster.${key} has no effect with connect: ${connect}`,
-      expected: "the key to be removed, or connect: kubeconfig",
-    }));
-}
-
-/** An earlier name that cannot be one. */
-interface RenameFault {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
+    .map((key) =>
+      conflictAt(
+        ["cluster", key],
+        `has no effect with connect: ${connect}`,
+        "the key to be removed, or connect: kubeconfig",
+      ),
+    );
 }
 
 /** A stack takes over all that carries its earlier names, and deletes what Git does not have of it: such a name is nobody else's. */
-function findRenameFaults(stacks: readonly Json[]): readonly RenameFault[] {
+function findRenameFaults(stacks: readonly Json[]): readonly Conflict[] {
   const taken = new Map<string, string>();
   for (const [index, stack] of stacks.entries()) {
     taken.set(textAt(stack, "name") ?? "", `stacks[${index}].name`);
   }
   return stacks.flatMap((stack, index) =>
-    listAt(stack, "renamedFrom").flatMap((name, place): readonly RenameFault[] => {
+    listAt(stack, "renamedFrom").flatMap((name, place): readonly Conflict[] => {
       if (typeof name !== "string") return [];
-      const own = `stacks[${index}].renamedFrom[${place}]`;
       const other = taken.get(name);
       if (other === undefined) {
-        taken.set(name, own);
+        taken.set(name, `stacks[${index}].renamedFrom[${place}]`);
         return [];
       }
-      const path = ["stacks", index, "renamedFrom", place];
+      const expected = "a former stack name that is not used elsewhere";
       return [
-        {
-          path,
-          what: `${own} is already used by ${other}`,
-          expected: "a former stack name that is not used elsewhere",
-        },
+        conflictAt(
+          ["stacks", index, "renamedFrom", place],
+          `is already used by ${other}`,
+          expected,
+        ),
       ];
     }),
   );
 }
 
-interface HookFault {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
-}
-
 /** Finds what is missing in `agent.hooks`, and what contradicts the other addresses. */
-function findHookFaults(config: Json): readonly HookFault[] {
+function findHookFaults(config: Json): readonly Conflict[] {
   const hooks = objectAt(config, "agent", "hooks");
   return hooks === undefined ? [] : [...findSecretFaults(hooks), ...findPortFaults(config, hooks)];
 }
 
 /** Without a secret anybody could say that something happened. */
-function findSecretFaults(hooks: Json): readonly HookFault[] {
+function findSecretFaults(hooks: Json): readonly Conflict[] {
   const hasFile = valueAt(hooks, "secretFile") !== undefined;
   const hasVariable = valueAt(hooks, "secretEnv") !== undefined;
   if (hasFile && hasVariable) {
@@ -190,29 +183,59 @@ function findSecretFaults(hooks: Json): readonly HookFault[] {
   }
   if (hasFile || hasVariable) return [];
   return [
-    {
-      path: ["agent", "hooks"],
-      what: "agent.hooks has no secret",
-      expected: "secretFile or secretEnv: unsigned webhooks are rejected",
-    },
+    conflictAt(
+      ["agent", "hooks"],
+      "has no secret",
+      "secretFile or secretEnv: unsigned webhooks are rejected",
+    ),
   ];
 }
 
-function findPortFaults(config: Json, hooks: Json): readonly HookFault[] {
+function findPortFaults(config: Json, hooks: Json): readonly Conflict[] {
   const own = parseListen(textAt(hooks, "listen") ?? "0.0.0.0:8082");
-  const others = [
-    { key: "agent.page", port: parseListen(textAt(config, "agent", "page") ?? "127.0.0.1:8080") },
-    { key: "agent.probes", port: parseListen(textAt(config, "agent", "probes") ?? "0.0.0.0:8081") },
-  ];
+
   // Port 0 is another one each time.
   if (own === undefined || own.port === 0) return [];
   const isWritten = valueAt(hooks, "listen") !== undefined;
-  return others
-    .filter(({ port }) => port?.port === own.port)
+  return Object.entries(addressesOf(config))
+    .filter(([, other]) => other?.port === own.port)
     .slice(0, 1)
-    .map(({ key }) => ({
+    .map(([key]) => ({
       path: ["agent", "hooks", ...(isWritten ? ["listen"] : [])],
-      what: `agent.hooks.listen and ${key} have the same port`,
+      what: `agent.hooks.listen and agent.${key} have the same port`,
       expected: "different ports",
     }));
+}
+
+/** Finds keys of a stack's `source` that contradict each other or would be silently ignored. */
+function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
+  function present(...keys: readonly string[]): readonly string[] {
+    return keys.filter((key) => valueAt(stack, "source", key) !== undefined);
+  }
+  function conflict(key: string, what: string, expected: string): Conflict {
+    return conflictAt(["stacks", index, "source", key], what, expected);
+  }
+  const found = isSshUrl(textAt(stack, "source", "url") ?? "")
+    ? present("username", "tokenFile", "tokenEnv", "caFile").map((key) =>
+        conflict(key, "has no effect with an SSH URL", "sshKeyFile and knownHostsFile instead"),
+      )
+    : present("sshKeyFile", "knownHostsFile").map((key) =>
+        conflict(key, "needs an SSH URL", "git@host:path or ssh://host/path in source.url"),
+      );
+  const [pin, ...others] = present("tag", "semver", "commit");
+  if (pin === undefined) return found;
+  // Beside `commit`, `branch` says where to search when the server does not serve commits by SHA.
+  for (const key of pin === "commit" ? others : [...others, ...present("branch")]) {
+    found.push(conflict(key, `cannot be combined with source.${pin}`, "only one of them"));
+  }
+  if (valueAt(stack, "reports", "pullRequest") !== undefined) {
+    found.push(
+      conflict(
+        pin,
+        "cannot be combined with reports.pullRequest: a merge would not change the synced commit",
+        "source.branch instead, or no reports.pullRequest",
+      ),
+    );
+  }
+  return found;
 }

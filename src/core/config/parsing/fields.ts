@@ -57,3 +57,14 @@ function writeIssueNote(note: string): string {
 export function readIssueNote(message: string): string | undefined {
   return message.startsWith(MARK) ? message.slice(MARK.length) : undefined;
 }
+
+/** A list with a limit on its length. */
+export function shortList<Item extends z.ZodType>(
+  item: Item,
+  lengthMax: number,
+  expected: string,
+): z.ZodArray<Item> {
+  return z
+    .array(item)
+    .refine((items) => items.length <= lengthMax, { message: "is too long", params: { expected } });
+}

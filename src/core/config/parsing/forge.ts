@@ -2,9 +2,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { GitHubAppConfig, PullRequestConfig } from "../agent-config.ts";
 import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf } from "../values/git.ts";
-import type { WrittenConfig } from "./schema.ts";
-
-type WrittenStack = WrittenConfig["stacks"][number];
+import type { WrittenStack } from "./schema.ts";
 
 export function normalisePullRequest(
   stack: WrittenStack,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Checked } from "../values/checked.ts";
+import { type Checked, invalid } from "../values/checked.ts";
 import { checkExpression, checkFieldPath, checkMemberPath } from "../values/rules.ts";
 import { CHECK_TEXT } from "../values/text.ts";
 import { section, text } from "./fields.ts";
@@ -15,7 +15,7 @@ function asWritten(check: (text: string) => Checked<unknown>): (text: string) =>
 function checkUrlPath(value: string): Checked<string> {
   return /^\/[\w./~-]{0,255}$/.test(value)
     ? { ok: true, value }
-    : { ok: false, what: "is not a valid URL path", expected: "a path such as /api/status" };
+    : invalid("is not a valid URL path", "a path such as /api/status");
 }
 
 const kind = text(CHECK_TEXT.kind);

@@ -100,6 +100,18 @@ function expectedOf(issue: z.core.$ZodIssue): string {
   return issue.code === "invalid_value" ? issue.values.map(String).join(", ") : "another value";
 }
 
+/** Keys that are valid each by itself, but not together. */
+export interface Conflict {
+  readonly path: readonly Step[];
+  readonly what: string;
+  readonly expected: string;
+}
+
+/** A conflict whose message begins with the name of the key that it points to. */
+export function conflictAt(path: readonly Step[], what: string, expected: string): Conflict {
+  return { path, what: `${pathText(path)} ${what}`, expected };
+}
+
 /** `stacks[0].source.url` */
 function pathText(path: readonly Step[]): string {
   return path

@@ -1,24 +1,13 @@
 import { type Json, listAt, type Step, textAt, valueAt } from "../../object/json.ts";
 import { workloadFamilyOfKind } from "../../object/kind-family.ts";
-
-interface EntryFault {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
-}
-
-/** Where an entry stands, and how a problem names it: `stacks[0].health[1]`. */
-interface EntryPlace {
-  readonly path: readonly Step[];
-  readonly name: string;
-}
+import { type Conflict, conflictAt } from "./issues.ts";
 
 /** An entry of a list in which each kind stands at most once, with what is wrong with its kind. */
 interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
-  readonly place: EntryPlace;
-  readonly faults: readonly EntryFault[];
+  readonly path: readonly Step[];
+  readonly faults: readonly Conflict[];
 }
 
 /** Kinds of the core group. Any other name without a group is a slip, and the entry would be for nothing. */
@@ -50,68 +39,51 @@ export function findKindFaults(
   return entries.flatMap((entry, at) => {
     const kind = kinds[at];
     if (kind === undefined) return [];
-    const place = {
-      path: ["stacks", index, ...steps, at],
-      name: `stacks[${index}].${list}[${at}]`,
-    };
+    const path = ["stacks", index, ...steps, at];
     const earlier = kinds.indexOf(kind);
-    const twice = earlier < at ? [sameKind(place, `${list}[${earlier}]`)] : [];
-    return [{ entry, kind, place, faults: [...twice, ...findGroupFaults(kind, place)] }];
+    const what = `is already used by ${list}[${earlier}]`;
+    const twice =
+      earlier < at ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
+    return [{ entry, kind, path, faults: [...twice, ...findGroupFaults(kind, path)] }];
   });
 }
 
-function sameKind({ path, name }: EntryPlace, earlier: string): EntryFault {
-  return {
-    path: [...path, "kind"],
-    what: `${name}.kind is already used by ${earlier}`,
-    expected: "one entry for each kind",
-  };
-}
-
-function findGroupFaults(kind: string, { path, name }: EntryPlace): readonly EntryFault[] {
+function findGroupFaults(kind: string, path: readonly Step[]): readonly Conflict[] {
   if (!/^[A-Z]\w*$/.test(kind) || CORE_KINDS.has(kind)) return [];
   return [
-    {
-      path: [...path, "kind"],
-      what: `${name}.kind has no API group and is not a core kind`,
-      expected: "Kind.group, such as Deployment.apps",
-    },
+    conflictAt(
+      [...path, "kind"],
+      "has no API group and is not a core kind",
+      "Kind.group, such as Deployment.apps",
+    ),
   ];
 }
 
 /** What is wrong with entries of a stack's `health` that are right each by itself. */
-export function findHealthFaults(stack: Json, index: number): readonly EntryFault[] {
-  return findKindFaults(stack, index, "health").flatMap(({ kind, place, entry, faults }) => [
+export function findHealthFaults(stack: Json, index: number): readonly Conflict[] {
+  return findKindFaults(stack, index, "health").flatMap(({ kind, path, entry, faults }) => [
     ...faults,
-    ...findEntryFaults(entry, kind, place),
+    ...findEntryFaults(entry, kind, path),
   ]);
 }
 
-function findEntryFaults(
-  entry: Json,
-  kind: string,
-  { path, name }: EntryPlace,
-): readonly EntryFault[] {
+function findEntryFaults(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
   const isSaid = ["ready", "progressing", "failed", "observedGeneration", "version"].some(
     (key) => valueAt(entry, key) !== undefined,
   );
-  if (!isSaid) {
-    return [
-      { path, what: `${name} defines no health check`, expected: "ready, failed or version" },
-    ];
-  }
+  if (!isSaid) return [conflictAt(path, "defines no health check", "ready, failed or version")];
   const hasVersion = valueAt(entry, "version") !== undefined;
   if (hasVersion && kind.includes("*")) {
-    const what = `${name}.version cannot be used with a kind pattern`;
-    return [{ path: [...path, "version"], what, expected: "one entry for each kind" }];
+    const what = "cannot be used with a kind pattern";
+    return [conflictAt([...path, "version"], what, "one entry for each kind")];
   }
   const isIdle = hasVersion && workloadFamilyOfKind(kind) !== undefined;
   if (!isIdle) return [];
   return [
-    {
-      path: [...path, "version"],
-      what: `${name}.version has no effect: the version of this kind comes from its pod template`,
-      expected: "the key to be removed",
-    },
+    conflictAt(
+      [...path, "version"],
+      "has no effect: the version of this kind comes from its pod template",
+      "the key to be removed",
+    ),
   ];
 }

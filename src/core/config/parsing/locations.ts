@@ -133,11 +133,9 @@ function readNode(node: unknown, spot: Spot, walk: Walk): Json {
   }
   if (isAlias(node)) {
     return refuse(
-      {
-        offset: offsetOf(node) ?? spot.key,
-        what: "the value begins with *, which YAML reads as an alias",
-        expected: "quotes around it, or the value written out",
-      },
+      offsetOf(node) ?? spot.key,
+      "the value begins with *, which YAML reads as an alias",
+      "quotes around it, or the value written out",
       walk,
     );
   }
@@ -148,11 +146,9 @@ function readScalar(value: unknown, offset: number, walk: Walk): Json {
   if (value === null || typeof value === "string" || typeof value === "boolean") return value;
   if (typeof value === "number" && Number.isFinite(value)) return value;
   return refuse(
-    {
-      offset,
-      what: "the value has an unsupported type",
-      expected: "a string, a number, true or false",
-    },
+    offset,
+    "the value has an unsupported type",
+    "a string, a number, true or false",
     walk,
   );
 }
@@ -161,20 +157,14 @@ function readPair(pair: Pair, spot: Spot, walk: Walk): readonly [string, Json] {
   const offset = offsetOf(pair.key) ?? spot.key;
   const name = isScalar(pair.key) ? pair.key.value : undefined;
   if (typeof name !== "string") {
-    refuse(
-      { offset, what: "the key is not a string", expected: "a string, quoted if necessary" },
-      walk,
-    );
+    refuse(offset, "the key is not a string", "a string, quoted if necessary", walk);
     return ["", null];
   }
   return [name, readNode(pair.value, { path: [...spot.path, name], key: offset }, walk)];
 }
 
-function refuse(
-  fault: { readonly offset: number; readonly what: string; readonly expected: string },
-  walk: Walk,
-): null {
-  walk.problems.push({ where: walk.at(fault.offset), what: fault.what, expected: fault.expected });
+function refuse(offset: number, what: string, expected: string, walk: Walk): null {
+  walk.problems.push({ where: walk.at(offset), what, expected });
   return null;
 }
 

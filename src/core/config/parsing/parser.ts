@@ -8,15 +8,13 @@ import { findConflicts } from "./conflicts.ts";
 import { normaliseGitHubApp, normalisePreviews, normalisePullRequest } from "./forge.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
-import { type WrittenConfig, writtenConfig } from "./schema.ts";
+import { type WrittenConfig, type WrittenStack, writtenConfig } from "./schema.ts";
 
 /** A config that can be used, and what its author should know. */
 interface ParsedConfig {
   readonly config: AgentConfig;
   readonly lints: readonly Lint[];
 }
-
-type WrittenStack = WrittenConfig["stacks"][number];
 
 /**
  * Reads the config file. Never throws.

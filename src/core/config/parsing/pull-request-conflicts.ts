@@ -2,18 +2,10 @@ import { type Json, objectAt, type Step, textAt, valueAt } from "../../object/js
 import { isRemoteUrl, isSshUrl } from "../../source/address.ts";
 import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
-
-interface PullRequestFault {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
-}
+import { type Conflict, conflictAt } from "./issues.ts";
 
 /** Finds what contradicts each other in `reports.pullRequest`, in its stack and among the stacks. */
-export function findPullRequestFaults(
-  config: Json,
-  stacks: readonly Json[],
-): readonly PullRequestFault[] {
+export function findPullRequestFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
@@ -29,7 +21,7 @@ export function findPullRequestFaults(
   });
 }
 
-function findForgeFaults(stack: Json, index: number): readonly PullRequestFault[] {
+function findForgeFaults(stack: Json, index: number): readonly Conflict[] {
   return [findSourceFaults, findAppFaults, findTokenFaults, findRepositoryFaults].flatMap((find) =>
     find(stack, index),
   );
@@ -40,25 +32,27 @@ function isPreviewed(stack: Json): boolean {
 }
 
 /** Without `reports.pullRequest`, the forge keys of `previews` follow the same rules. */
-function findPreviewFaults(stack: Json, index: number): readonly PullRequestFault[] {
+function findPreviewFaults(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
   const name = `stacks[${index}].previews`;
   const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
   if (hasSourceKey(stack, "tag", "semver", "commit")) {
     return [
-      {
+      conflictAt(
         path,
-        what: `${name} needs a source that follows a branch`,
-        expected: "no tag, semver or commit in source",
-      },
+        "needs a source that follows a branch",
+        "no tag, semver or commit in source",
+      ),
     ];
   }
   if (objectAt(stack, "reports", "pullRequest") !== undefined) {
-    return Object.keys(keys).map((key) => ({
-      path: [...path, key],
-      what: `${name}.${key} cannot be combined with reports.pullRequest`,
-      expected: "the key in reports.pullRequest, which previews use too",
-    }));
+    return Object.keys(keys).map((key) =>
+      conflictAt(
+        [...path, key],
+        "cannot be combined with reports.pullRequest",
+        "the key in reports.pullRequest, which previews use too",
+      ),
+    );
   }
   return findForgeFaults({ ...objectAt(stack), reports: { pullRequest: keys } }, index).map(
     ({ what, expected }) => ({
@@ -83,10 +77,9 @@ function hasSourceKey(stack: Json, ...keys: readonly string[]): boolean {
   return keys.some((key) => valueAt(stack, "source", key) !== undefined);
 }
 
-function findAppFaults(stack: Json, index: number): readonly PullRequestFault[] {
-  function fault(what: string, expected: string): readonly PullRequestFault[] {
-    const path = ["stacks", index, "source", "githubApp"];
-    return [{ path, what: `stacks[${index}].source.githubApp ${what}`, expected }];
+function findAppFaults(stack: Json, index: number): readonly Conflict[] {
+  function fault(what: string, expected: string): readonly Conflict[] {
+    return [conflictAt(["stacks", index, "source", "githubApp"], what, expected)];
   }
   if (!hasSourceKey(stack, "githubApp")) return [];
   if (hasSourceKey(stack, "tokenFile", "tokenEnv")) {
@@ -108,7 +101,7 @@ const EXPECTED = {
   repository: "the path on the forge, such as team/stack",
 };
 
-function findMissingKeys(stack: Json, index: number): readonly PullRequestFault[] {
+function findMissingKeys(stack: Json, index: number): readonly Conflict[] {
   const address = addressOf(stack);
   // The other two usually follow from the forge.
   const keys: readonly (keyof ForgeAddress)[] =
@@ -122,20 +115,20 @@ function findMissingKeys(stack: Json, index: number): readonly PullRequestFault[
     }));
 }
 
-function findSourceFaults(stack: Json, index: number): readonly PullRequestFault[] {
+function findSourceFaults(stack: Json, index: number): readonly Conflict[] {
   const url = textAt(stack, "source", "url");
   if (url === undefined) return [];
   if (isRemoteUrl(url)) return findMissingKeys(stack, index);
   return [
-    {
-      path: pathOf(index),
-      what: `${nameOf(index)} requires a repository on a forge, but the source is a local folder`,
-      expected: "the key to be removed, or an HTTPS or SSH URL in source.url",
-    },
+    conflictAt(
+      pathOf(index),
+      "requires a repository on a forge, but the source is a local folder",
+      "the key to be removed, or an HTTPS or SSH URL in source.url",
+    ),
   ];
 }
 
-function findTokenFaults(stack: Json, index: number): readonly PullRequestFault[] {
+function findTokenFaults(stack: Json, index: number): readonly Conflict[] {
   const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
@@ -154,32 +147,29 @@ function findTokenFaults(stack: Json, index: number): readonly PullRequestFault[
     isApiOfSource(textAt(stack, "source", "url") ?? "", addressOf(stack));
   if (isSameServer && hasSourceKey(stack, "tokenFile", "tokenEnv")) return [];
   return [
-    {
-      path: pathOf(index),
-      what: `${nameOf(index)} has no token`,
-      expected: "tokenFile or tokenEnv: opening a pull request requires a token",
-    },
+    conflictAt(
+      pathOf(index),
+      "has no token",
+      "tokenFile or tokenEnv: opening a pull request requires a token",
+    ),
   ];
 }
 
-function findRepositoryFaults(stack: Json, index: number): readonly PullRequestFault[] {
+function findRepositoryFaults(stack: Json, index: number): readonly Conflict[] {
   const { forge, repository } = addressOf(stack);
   const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
   return [
-    {
-      path: [...pathOf(index), "repository"],
-      what: `${nameOf(index)}.repository has more than two path segments`,
-      expected: "owner/name; only GitLab supports subgroups",
-    },
+    conflictAt(
+      [...pathOf(index), "repository"],
+      "has more than two path segments",
+      "owner/name; only GitLab supports subgroups",
+    ),
   ];
 }
 
 /** The pull request's branch is rebuilt again and again: no source, report or other pull request may be there. */
-function findBranchFaults(
-  mine: StackBranches,
-  all: readonly StackBranches[],
-): readonly PullRequestFault[] {
+function findBranchFaults(mine: StackBranches, all: readonly StackBranches[]): readonly Conflict[] {
   return all
     .filter((other) => other.url === mine.url)
     .flatMap((other) => [
@@ -188,11 +178,13 @@ function findBranchFaults(
     ])
     .filter(({ branch }) => isSameRef(mine.adopt, branch))
     .slice(0, 1)
-    .map(({ of }) => ({
-      path: pathOf(mine.index),
-      what: `${nameOf(mine.index)} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
-      expected: "a different branch or stack name",
-    }));
+    .map(({ of }) =>
+      conflictAt(
+        pathOf(mine.index),
+        `uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
+        "a different branch or stack name",
+      ),
+    );
 }
 
 function pathOf(index: number): readonly Step[] {

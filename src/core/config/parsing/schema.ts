@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
+import { checkDuration } from "../values/duration.ts";
 import { FORGES } from "../values/forge-address.ts";
 import {
   checkBranch,
@@ -21,8 +22,8 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
-import { CHECK_TEXT, checkDuration, checkFieldPattern } from "../values/text.ts";
-import { section, text, wholeNumber } from "./fields.ts";
+import { CHECK_TEXT, checkFieldPattern } from "../values/text.ts";
+import { section, shortList, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
@@ -46,9 +47,7 @@ const cluster = section({
   context: plain.optional(),
   embedded: section({
     listen: loopbackListen.default({ host: "127.0.0.1", port: 0 }),
-    podStart: text(checkDuration({ minMs: 0, maxMs: HOUR_MS, words: "from 0s to 1h" })).default(
-      1600,
-    ),
+    podStart: text(checkDuration("0s", "1h")).default(1600),
   }).prefault({}),
 });
 
@@ -185,22 +184,18 @@ const prune = section({
 const external = section({
   endpoints: z.array(endpointConfig).optional(),
   allow: z.array(text(CHECK_TEXT.externalHost)).default([]),
-  poll: text(checkDuration({ minMs: 1000, maxMs: HOUR_MS, words: "from 1s to 1h" })).default(
-    30_000,
-  ),
+  poll: text(checkDuration("1s", "1h")).default(30_000),
 });
 
 const fights = section({
   budget: wholeNumber({ min: 1, max: 100 }).default(5),
-  window: text(
-    checkDuration({ minMs: 1000, maxMs: 24 * HOUR_MS, words: "from 1s to 24h" }),
-  ).default(600_000),
+  window: text(checkDuration("1s", "24h")).default(600_000),
   onBudget: z.enum(["slow", "stop"]).default("slow"),
 });
 
 const secrets = section({
   watch: z.enum(["labelled", "all", "off"]).default("labelled"),
-  window: text(checkDuration({ minMs: 0, maxMs: HOUR_MS, words: "from 0s to 1h" })).default(5_000),
+  window: text(checkDuration("0s", "1h")).default(5_000),
   imagePullSecrets: z.boolean().default(false),
   rollAtOnce: wholeNumber({ min: 1, max: 1_000 }).default(3),
   budget: wholeNumber({ min: 1, max: 100 }).default(10),
@@ -233,42 +228,24 @@ const forgeKeys = {
 const pullRequest = section({
   ...forgeKeys,
   includeRights: z.boolean().default(false),
-  labels: z
-    .array(text(checkForgeLabel))
-    .refine((labels) => labels.length <= 10, {
-      message: "is too long",
-      params: { expected: "at most ten labels" },
-    })
-    .default([]),
+  labels: shortList(text(checkForgeLabel), 10, "at most ten labels").default([]),
 });
 
 const reports = section({
   path: text(CHECK_TEXT.reportFolder).default("drift-reports"),
   branch: text(CHECK_TEXT.branchPattern).default("lockstep/{cluster}/{stack}"),
-  every: text(
-    checkDuration({ minMs: 1000, maxMs: 168 * HOUR_MS, words: "from 1s to 168h" }),
-  ).default(300_000),
-  offer: text(
-    checkDuration({ minMs: 1000, maxMs: 576 * HOUR_MS, words: "from 1s to 576h" }),
-  ).default(168 * HOUR_MS),
+  every: text(checkDuration("1s", "168h")).default(300_000),
+  offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
   people: z.array(text(checkManagerPattern)).default([]),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
-  trailers: z
-    .array(text(checkTrailer))
-    .refine((trailers) => trailers.length <= 20, {
-      message: "is too long",
-      params: { expected: "at most twenty trailers" },
-    })
-    .default([]),
+  trailers: shortList(text(checkTrailer), 20, "at most twenty trailers").default([]),
   signingKeyFile: plain.optional(),
   pullRequest: pullRequest.optional(),
 });
 
 const promote = section({
   branch: text(checkBranch),
-  after: text(checkDuration({ minMs: 0, maxMs: 168 * HOUR_MS, words: "from 0s to 168h" })).default(
-    0,
-  ),
+  after: text(checkDuration("0s", "168h")).default(0),
   pullRequest: z.boolean().default(false),
 });
 
@@ -291,9 +268,7 @@ const stack = section({
     neverRecreate: z.array(recreateConfig).optional(),
   }).prefault({}),
   gates: section({
-    progressDeadline: text(
-      checkDuration({ minMs: 1000, maxMs: 168 * HOUR_MS, words: "from 1s to 168h" }),
-    ).default(600_000),
+    progressDeadline: text(checkDuration("1s", "168h")).default(600_000),
     unknownVersion,
   }).prefault({}),
   dependsOn: z.array(text(CHECK_TEXT.stackName)).optional(),
@@ -323,3 +298,5 @@ export const writtenConfig = section({
 });
 
 export type WrittenConfig = z.output<typeof writtenConfig>;
+
+export type WrittenStack = WrittenConfig["stacks"][number];

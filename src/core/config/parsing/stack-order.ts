@@ -2,12 +2,7 @@ import { findComponents } from "../../graph/order/components.ts";
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
 import { isRemoteUrl } from "../../source/address.ts";
 import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
-
-interface Conflict {
-  readonly path: readonly (string | number)[];
-  readonly what: string;
-  readonly expected: string;
-}
+import { type Conflict, conflictAt } from "./issues.ts";
 
 /** Checks `dependsOn` and `promote` against the other stacks. */
 export function findOrderConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
@@ -17,8 +12,7 @@ export function findOrderConflicts(config: Json, stacks: readonly Json[]): reado
     ...all.flatMap((own) => {
       const found = findPromotionConflict(own, all);
       if (found === undefined) return [];
-      const what = `stacks[${own.index}].promote ${found.what}`;
-      return [{ ...found, what, path: ["stacks", own.index, "promote"] }];
+      return [conflictAt(["stacks", own.index, "promote"], found.what, found.expected)];
     }),
   ];
 }
@@ -32,21 +26,25 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
       if (typeof target !== "string") continue;
       if (target !== name && graph.has(target)) graph.get(name)?.push(target);
       else {
-        conflicts.push({
-          path: ["stacks", index, "dependsOn", place],
-          what: `stacks[${index}].dependsOn[${place}] names ${target === name ? "the stack itself" : "an unknown stack"}`,
-          expected: "the name of another stack in this file",
-        });
+        conflicts.push(
+          conflictAt(
+            ["stacks", index, "dependsOn", place],
+            `names ${target === name ? "the stack itself" : "an unknown stack"}`,
+            "the name of another stack in this file",
+          ),
+        );
       }
     }
   }
   for (const members of findComponents(graph).filter(({ length }) => length > 1)) {
     const index = names.findIndex((name) => members.includes(name));
-    conflicts.push({
-      path: ["stacks", index, "dependsOn"],
-      what: `stacks[${index}].dependsOn is part of a cycle between the stacks ${members.toSorted().join(", ")}`,
-      expected: "one of their dependencies to be removed",
-    });
+    conflicts.push(
+      conflictAt(
+        ["stacks", index, "dependsOn"],
+        `is part of a cycle between the stacks ${members.toSorted().join(", ")}`,
+        "one of their dependencies to be removed",
+      ),
+    );
   }
   return conflicts;
 }

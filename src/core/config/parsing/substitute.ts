@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { VARIABLE_NAME } from "../../inputs/variables/expansion.ts";
 import { CHECK_TEXT } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { section, shortList, text } from "./fields.ts";
 
 const SOURCES_MAX = 100;
 
@@ -33,11 +33,5 @@ export const substituteConfig = section({
       params: { expected: "letters, digits and underscores, with no digit first" },
     })
     .default({}),
-  from: z
-    .array(source)
-    .refine((sources) => sources.length <= SOURCES_MAX, {
-      message: "is too long",
-      params: { expected: `at most ${SOURCES_MAX} ConfigMaps and Secrets` },
-    })
-    .default([]),
+  from: shortList(source, SOURCES_MAX, `at most ${SOURCES_MAX} ConfigMaps and Secrets`).default([]),
 });

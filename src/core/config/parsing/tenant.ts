@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Checked } from "../values/checked.ts";
+import { type Checked, invalid } from "../values/checked.ts";
 import { CHECK_TEXT } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
@@ -16,11 +16,10 @@ function checkServiceAccount(written: string): Checked<{ namespace?: string; nam
   const [, namespace, name] =
     /^(?:([^/]+)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/.exec(written) ?? [];
   if (name === undefined || !CHECK_TEXT.label(namespace ?? "default").ok) {
-    return {
-      ok: false,
-      what: "is not a valid service account",
-      expected: "name or namespace/name, such as shop/deployer",
-    };
+    return invalid(
+      "is not a valid service account",
+      "name or namespace/name, such as shop/deployer",
+    );
   }
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
 }

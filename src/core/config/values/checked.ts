@@ -2,3 +2,7 @@
 export type Checked<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly what: string; readonly expected: string };
+
+export function invalid(what: string, expected: string): Checked<never> {
+  return { ok: false, what, expected };
+}

@@ -1,3 +1,6 @@
+import { invariant } from "../../base/invariant.ts";
+import { type Checked, invalid } from "./checked.ts";
+
 const UNITS: readonly { readonly name: string; readonly ms: number }[] = [
   { name: "h", ms: 3_600_000 },
   { name: "m", ms: 60_000 },
@@ -21,4 +24,18 @@ export function parseDuration(text: string): number | undefined {
     0,
   );
   return totalMs < 2 ** 31 ? totalMs : undefined;
+}
+
+/** A check of a duration between two bounds, which are written as durations too. */
+export function checkDuration(min: string, max: string): (text: string) => Checked<number> {
+  const expected = `a duration such as 30s, 10m or 1h30m, from ${min} to ${max}`;
+  const [minMs, maxMs] = [parseDuration(min), parseDuration(max)];
+  invariant(minMs !== undefined && maxMs !== undefined, `invalid bounds: ${min}, ${max}`);
+  return (text) => {
+    const ms = parseDuration(text);
+    if (ms === undefined) return invalid("is not a valid duration", expected);
+    return ms < minMs || ms > maxMs
+      ? invalid("is out of range", expected)
+      : { ok: true, value: ms };
+  };
 }

@@ -1,6 +1,6 @@
 import { type Json, textAt } from "../../object/json.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../../source/address.ts";
-import type { Checked } from "./checked.ts";
+import { type Checked, invalid } from "./checked.ts";
 import { isLoopback } from "./network.ts";
 
 /**
@@ -19,11 +19,10 @@ export function checkBranch(text: string): Checked<string> {
     /^[^\p{C}\p{Z}~^:?*[\\]+$/u.test(text) &&
     text.split("/").every(isPart);
   if (isWellFormed) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid branch name",
-    expected: "a name such as main or team/main, without refs/heads/, of at most 200 characters",
-  };
+  return invalid(
+    "is not a valid branch name",
+    "a name such as main or team/main, without refs/heads/, of at most 200 characters",
+  );
 }
 
 function isPart(part: string): boolean {
@@ -56,43 +55,35 @@ export function checkPersonName(text: string): Checked<string> {
   const isName =
     /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) && text.length <= LENGTH_MAX && !CRUD.test(text);
   if (isName) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid committer name",
-    expected: `1 to ${LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
-  };
+  return invalid(
+    "is not a valid committer name",
+    `1 to ${LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
+  );
 }
 
 /** An e-mail address as Git takes it: forges know a signature's committer by it. */
 export function checkEmail(text: string): Checked<string> {
   const isAddress = /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= LENGTH_MAX;
   if (isAddress && !CRUD.test(text)) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid email address",
-    expected: "an address such as lockstep@example.org",
-  };
+  return invalid("is not a valid email address", "an address such as lockstep@example.org");
 }
 
 /** A line at the end of a commit's message. @see https://git-scm.com/docs/git-interpret-trailers */
 export function checkTrailer(text: string): Checked<string> {
   const isLine = /^[A-Za-z0-9][A-Za-z0-9-]*: \S[^\p{C}\p{Zl}\p{Zp}]*$/u.test(text);
   if (/^lockstep-/i.test(text)) {
-    return {
-      ok: false,
-      what: "is a trailer reserved by Lockstep",
-      expected:
-        "a different token, so that merging a Lockstep commit never counts as a confirmation",
-    };
+    return invalid(
+      "is a trailer reserved by Lockstep",
+      "a different token, so that merging a Lockstep commit never counts as a confirmation",
+    );
   }
   if (isLine && text.length <= LENGTH_MAX && text.trimEnd() === text) {
     return { ok: true, value: text };
   }
-  return {
-    ok: false,
-    what: "is not a valid Git trailer",
-    expected: `one line "Token: value" of at most ${LENGTH_MAX} characters, such as "Skip-CI: true"`,
-  };
+  return invalid(
+    "is not a valid Git trailer",
+    `one line "Token: value" of at most ${LENGTH_MAX} characters, such as "Skip-CI: true"`,
+  );
 }
 
 const HOST = /^(?:[A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
@@ -104,11 +95,10 @@ export function checkSourceUrl(text: string): Checked<string> {
   }
   if (isSshUrl(text)) {
     if (parseSshAddress(text) !== undefined) return { ok: true, value: text };
-    return {
-      ok: false,
-      what: "is not a valid SSH URL",
-      expected: "git@host:path or ssh://git@host:port/path, without a password",
-    };
+    return invalid(
+      "is not a valid SSH URL",
+      "git@host:path or ssh://git@host:port/path, without a password",
+    );
   }
   const found = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
   if (found !== null) return checkParts(text, found);
@@ -119,11 +109,10 @@ export function checkSourceUrl(text: string): Checked<string> {
 function checkParts(text: string, found: RegExpExecArray): Checked<string> {
   const [, scheme = "", authority = "", rest = ""] = found;
   if (authority.includes("@")) {
-    return {
-      ok: false,
-      what: "contains credentials",
-      expected: "a URL without credentials; use username with tokenFile or tokenEnv instead",
-    };
+    return invalid(
+      "contains credentials",
+      "a URL without credentials; use username with tokenFile or tokenEnv instead",
+    );
   }
   switch (scheme.toLowerCase()) {
     case "https":
@@ -148,12 +137,10 @@ function checkHttp(url: {
 }
 
 function complain(what: string): Checked<string> {
-  return {
-    ok: false,
+  return invalid(
     what,
-    expected:
-      "https://host/path, git@host:path, or a folder relative to this file (http:// only for localhost)",
-  };
+    "https://host/path, git@host:path, or a folder relative to this file (http:// only for localhost)",
+  );
 }
 
 /** Longer texts are no URL of a repository. */

@@ -1,5 +1,5 @@
 import type { ExternalHost, Listen } from "../agent-config.ts";
-import type { Checked } from "./checked.ts";
+import { type Checked, invalid } from "./checked.ts";
 
 /** Names and addresses of this machine that are everywhere the same; an IPv6 address without its brackets. */
 export const LOOPBACK_HOSTS: readonly string[] = ["127.0.0.1", "::1", "localhost"];
@@ -36,11 +36,10 @@ export function checkExternalHost(text: string): Checked<ExternalHost> {
   const { six = "", name = "", port } = FORM.exec(text)?.groups ?? {};
   const host = six === "" ? checkName(name) : six;
   if (host === "" || Number(port ?? 1) > 65_535) {
-    return {
-      ok: false,
-      what: "is not a valid host",
-      expected: "host or host:port, such as es.example:9200, 10.0.0.5 or [fd00::5]:9200",
-    };
+    return invalid(
+      "is not a valid host",
+      "host or host:port, such as es.example:9200, 10.0.0.5 or [fd00::5]:9200",
+    );
   }
   const value = { host: host.toLowerCase(), port: port === undefined ? undefined : Number(port) };
   return { ok: true, value };
@@ -58,8 +57,8 @@ export function checkReceiverUrl(text: string): Checked<string> {
   const [, scheme, host = "", port = "0"] = form.exec(text) ?? [];
   const expected = "an https:// URL without a user name (http:// only for localhost)";
   if (scheme === undefined || Number(port) > 65_535) {
-    return { ok: false, what: "is not a valid webhook URL", expected };
+    return invalid("is not a valid webhook URL", expected);
   }
   const isSecure = scheme.toLowerCase() === "https" || isLoopback(host);
-  return isSecure ? { ok: true, value: text } : { ok: false, what: "does not use HTTPS", expected };
+  return isSecure ? { ok: true, value: text } : invalid("does not use HTTPS", expected);
 }

@@ -1,4 +1,4 @@
-import type { Checked } from "./checked.ts";
+import { type Checked, invalid } from "./checked.ts";
 import { checkExternalHost, isLoopback } from "./network.ts";
 
 const URL_LENGTH_MAX = 1024;
@@ -16,11 +16,10 @@ const PARTS_MAX = 21;
 /** The base of a forge's API, in the result without slashes at its end. It is never repeated in a problem: it may hold credentials. */
 export function checkForgeApi(text: string): Checked<string> {
   if (text.includes("@")) {
-    return {
-      ok: false,
-      what: "contains credentials",
-      expected: "a URL without credentials; use tokenFile or tokenEnv instead",
-    };
+    return invalid(
+      "contains credentials",
+      "a URL without credentials; use tokenFile or tokenEnv instead",
+    );
   }
   const [, scheme = "", host = "", port = ""] = API.exec(text) ?? [];
   if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
@@ -35,21 +34,19 @@ export function checkForgeRepository(text: string): Checked<string> {
   const parts = text.split("/");
   const isPath = parts.length >= 2 && parts.length <= PARTS_MAX && parts.every(isPart);
   if (isPath && !text.endsWith(".git")) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid repository path",
-    expected: "the path on the forge, without .git, such as team/stack",
-  };
+  return invalid(
+    "is not a valid repository path",
+    "the path on the forge, without .git, such as team/stack",
+  );
 }
 
 /** A name that each of the forges takes; GitLab joins them with commas. */
 export function checkForgeLabel(text: string): Checked<string> {
   if (/^[^\p{C},]{1,50}$/u.test(text) && text.trim() === text) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid label",
-    expected: "a name of 1 to 50 characters, without commas or leading or trailing spaces",
-  };
+  return invalid(
+    "is not a valid label",
+    "a name of 1 to 50 characters, without commas or leading or trailing spaces",
+  );
 }
 
 function isPart(part: string): boolean {
@@ -57,10 +54,8 @@ function isPart(part: string): boolean {
 }
 
 function complain(what: string): Checked<string> {
-  return {
-    ok: false,
+  return invalid(
     what,
-    expected:
-      "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)",
-  };
+    "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)",
+  );
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Expression } from "../../expression/expression.ts";
 import type { FieldPath } from "../../expression/field-path.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
-import type { Checked } from "./checked.ts";
+import { type Checked, invalid } from "./checked.ts";
 import { CHECK_TEXT } from "./text.ts";
 
 /** What every object needs, or what nobody but the server writes: it cannot be left to others. */
@@ -18,21 +18,16 @@ export function checkIgnoredPath(text: string): Checked<string> {
   const isOfIdentity =
     first === "metadata" && (KEPT_METADATA.includes(second) || second.includes("*"));
   if (!isTooWide && !isOfIdentity) return checked;
-  return {
-    ok: false,
-    what: "is a path that cannot be ignored",
-    expected: "a field such as /spec/replicas or /metadata/annotations/example.com~1*",
-  };
+  return invalid(
+    "is a path that cannot be ignored",
+    "a field such as /spec/replicas or /metadata/annotations/example.com~1*",
+  );
 }
 
 /** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
 export function checkNamePattern(text: string): Checked<string> {
   if (text.length <= 253 && /^[A-Za-z0-9.:*_-]+$/.test(text)) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid object name",
-    expected: "an object name, with * as a wildcard",
-  };
+  return invalid("is not a valid object name", "an object name, with * as a wildcard");
 }
 
 const time = z.iso.datetime({ offset: true });
@@ -40,11 +35,10 @@ const time = z.iso.datetime({ offset: true });
 /** @see https://www.rfc-editor.org/rfc/rfc3339 */
 export function checkTime(text: string): Checked<string> {
   if (time.safeParse(text).success) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid timestamp",
-    expected: "a timestamp with a time zone, such as 2030-01-31T18:00:00Z",
-  };
+  return invalid(
+    "is not a valid timestamp",
+    "a timestamp with a time zone, such as 2030-01-31T18:00:00Z",
+  );
 }
 
 /** Where the reading of the expression stands. */
@@ -81,9 +75,7 @@ const EXPECTED =
  */
 export function checkManagerPattern(text: string): Checked<string> {
   const fault = findFault(text);
-  return fault === undefined
-    ? { ok: true, value: text }
-    : { ok: false, what: fault, expected: EXPECTED };
+  return fault === undefined ? { ok: true, value: text } : invalid(fault, EXPECTED);
 }
 
 function findFault(text: string): string | undefined {
@@ -166,11 +158,10 @@ export function checkMemberPath(text: string): Checked<readonly string[]> {
   if (text.length <= 256 && /^[A-Za-z][A-Za-z0-9]*(?:\.[A-Za-z][A-Za-z0-9]*)*$/.test(text)) {
     return { ok: true, value: text.split(".") };
   }
-  return {
-    ok: false,
-    what: "is not a valid field path",
-    expected: "field names separated by dots, such as spec.template",
-  };
+  return invalid(
+    "is not a valid field path",
+    "field names separated by dots, such as spec.template",
+  );
 }
 
 /** Checks a condition on an object, and reads it. */
@@ -178,17 +169,11 @@ export function checkExpression(text: string): Checked<Expression> {
   const parsed = parseExpression(text);
   return parsed.ok
     ? parsed
-    : {
-        ok: false,
-        what: parsed.what,
-        expected: `a condition such as status.phase == "Ready" && status.replicas >= 3`,
-      };
+    : invalid(parsed.what, `a condition such as status.phase == "Ready" && status.replicas >= 3`);
 }
 
 /** Checks a path into an object, and reads it. */
 export function checkFieldPath(text: string): Checked<FieldPath> {
   const parsed = parseFieldPath(text);
-  return parsed.ok
-    ? parsed
-    : { ok: false, what: parsed.what, expected: "a path such as spec.image.tag" };
+  return parsed.ok ? parsed : invalid(parsed.what, "a path such as spec.image.tag");
 }

@@ -1,4 +1,4 @@
-import type { Checked } from "./checked.ts";
+import { type Checked, invalid } from "./checked.ts";
 
 interface Field {
   readonly name: string;
@@ -32,7 +32,7 @@ const EXPECTED =
 export function checkSchedule(text: string): Checked<string> {
   const written = text.trim().split(/\s+/);
   if (written.length !== 5 && written.length !== 6) {
-    return { ok: false, what: "is not a valid cron expression", expected: EXPECTED };
+    return invalid("is not a valid cron expression", EXPECTED);
   }
   const fields = FIELDS.slice(FIELDS.length - written.length);
   const wrong = fields.find((field, index) => !isField(written[index] ?? "", field));
@@ -43,13 +43,9 @@ export function checkSchedule(text: string): Checked<string> {
     if (months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))) {
       return { ok: true, value: written.join(" ") };
     }
-    return { ok: false, what: "never runs", expected: "a day that exists in one of its months" };
+    return invalid("never runs", "a day that exists in one of its months");
   }
-  return {
-    ok: false,
-    what: `has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`,
-    expected: EXPECTED,
-  };
+  return invalid(`has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`, EXPECTED);
 }
 
 /** The values of a valid field. */

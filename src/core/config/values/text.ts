@@ -1,8 +1,7 @@
 import { parseGate } from "../../graph/model/edge.ts";
 import { isKindName, parseKind } from "../../object/object-id.ts";
 import type { Listen } from "../agent-config.ts";
-import type { Checked } from "./checked.ts";
-import { parseDuration } from "./duration.ts";
+import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
@@ -25,42 +24,20 @@ export const CHECK_TEXT = {
   externalHost: checkExternalHost,
 } as const;
 
-/** A check of a duration between two bounds in milliseconds. */
-export function checkDuration(range: {
-  readonly minMs: number;
-  readonly maxMs: number;
-  readonly words: string;
-}): (text: string) => Checked<number> {
-  const expected = `a duration such as 30s, 10m or 1h30m, ${range.words}`;
-  return (text) => {
-    const ms = parseDuration(text);
-    if (ms === undefined) return { ok: false, what: "is not a valid duration", expected };
-    if (ms < range.minMs || ms > range.maxMs) {
-      return { ok: false, what: "is out of range", expected };
-    }
-    return { ok: true, value: ms };
-  };
-}
-
 /** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#dns-label-names */
 function checkLabel(text: string, lengthMax: number): Checked<string> {
   if (text.length <= lengthMax && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(text)) {
     return { ok: true, value: text };
   }
-  return {
-    ok: false,
-    what: "is not a valid name",
-    expected: `lower-case letters, digits and inner hyphens, at most ${lengthMax} characters`,
-  };
+  return invalid(
+    "is not a valid name",
+    `lower-case letters, digits and inner hyphens, at most ${lengthMax} characters`,
+  );
 }
 
 function checkPlain(text: string): Checked<string> {
   if (text !== "" && text.length <= 1024 && !/\p{C}/u.test(text)) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is empty, too long or unprintable",
-    expected: "a string of 1 to 1024 characters",
-  };
+  return invalid("is empty, too long or unprintable", "a string of 1 to 1024 characters");
 }
 
 /** A folder of a repository, in the result without `./` and slashes at its ends; `.` is the root. */
@@ -71,31 +48,28 @@ function checkFolder(text: string): Checked<string> {
   if (isInside && text.length <= 1024 && !/[\p{C}\\]/u.test(text)) {
     return { ok: true, value: parts.length === 0 ? "." : parts.join("/") };
   }
-  return {
-    ok: false,
-    what: "is not a valid path inside the repository",
-    expected: "a relative path without .. segments, or . for the root",
-  };
+  return invalid(
+    "is not a valid path inside the repository",
+    "a relative path without .. segments, or . for the root",
+  );
 }
 
 function checkReportFolder(text: string): Checked<string> {
   const checked = checkFolder(text);
   if (!checked.ok || checked.value !== ".") return checked;
-  return {
-    ok: false,
-    what: "is the root of the repository",
-    expected: "a dedicated folder, because manifests under it are not synced",
-  };
+  return invalid(
+    "is the root of the repository",
+    "a dedicated folder, because manifests under it are not synced",
+  );
 }
 
 function checkListen(text: string): Checked<Listen> {
   const value = parseListen(text);
   if (value !== undefined) return { ok: true, value };
-  return {
-    ok: false,
-    what: "is not a valid listen address",
-    expected: "host:port, such as 127.0.0.1:8080 or [::1]:8080",
-  };
+  return invalid(
+    "is not a valid listen address",
+    "host:port, such as 127.0.0.1:8080 or [::1]:8080",
+  );
 }
 
 /** The hosts that the certificate of the embedded cluster names. Whoever reaches it needs only a token, so other machines are not to. */
@@ -105,7 +79,7 @@ function checkLoopbackListen(text: string): Checked<Listen> {
   if (!checked.ok) return { ...checked, expected };
   return LOOPBACK_HOSTS.includes(checked.value.host)
     ? checked
-    : { ok: false, what: "is not a loopback address", expected };
+    : invalid("is not a loopback address", expected);
 }
 
 function checkKind(text: string): Checked<string> {
@@ -115,11 +89,7 @@ function checkKind(text: string): Checked<string> {
   ) {
     return { ok: true, value: text };
   }
-  return {
-    ok: false,
-    what: "is not a valid kind",
-    expected: "Kind or Kind.group, such as Deployment.apps or ConfigMap",
-  };
+  return invalid("is not a valid kind", "Kind or Kind.group, such as Deployment.apps or ConfigMap");
 }
 
 /** A kind, `*.group` or `Kind.*.group`. */
@@ -132,40 +102,33 @@ function checkField(text: string): Checked<string> {
   if (/^[A-Za-z_][\w-]*(\[\])?(\.[A-Za-z_][\w-]*(\[\])?)*(\["[\w./-]+"\])?$/.test(text)) {
     return { ok: true, value: text };
   }
-  return {
-    ok: false,
-    what: "is not a valid field path",
-    expected: "field names separated by dots, with [] after lists: spec.elasticsearchRefs[]",
-  };
+  return invalid(
+    "is not a valid field path",
+    "field names separated by dots, with [] after lists: spec.elasticsearchRefs[]",
+  );
 }
 
 function checkGate(text: string): Checked<string> {
   if (parseGate(text) !== undefined) return { ok: true, value: text.trim() };
-  return {
-    ok: false,
-    what: "is not a valid gate",
-    expected: "exists, ready, rolled-out, lockstep, or a semver range such as >=3.13 <5",
-  };
+  return invalid(
+    "is not a valid gate",
+    "exists, ready, rolled-out, lockstep, or a semver range such as >=3.13 <5",
+  );
 }
 
 function checkPathPattern(text: string): Checked<string> {
   if (/^\/[^\p{C}]*$/u.test(text) && text.length <= 1024) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid JSON pointer",
-    expected: "a JSON pointer such as /spec/replicas, with * for any one segment",
-  };
+  return invalid(
+    "is not a valid JSON pointer",
+    "a JSON pointer such as /spec/replicas, with * for any one segment",
+  );
 }
 
 /** A branch in which `{cluster}` and `{stack}` stand for the names. */
 function checkBranchPattern(text: string): Checked<string> {
   const filled = text.replaceAll("{cluster}", "c").replaceAll("{stack}", "s");
   if (/[{}]/.test(filled)) {
-    return {
-      ok: false,
-      what: "has an unknown placeholder",
-      expected: "only {cluster} and {stack} in braces",
-    };
+    return invalid("has an unknown placeholder", "only {cluster} and {stack} in braces");
   }
   const checked = checkBranch(filled);
   return checked.ok ? { ok: true, value: text } : checked;
@@ -187,11 +150,10 @@ function checkSkipLabel(text: string): Checked<string> {
   const [prefix, name] = parts.length === 2 ? parts : [undefined, text];
   const isKey = NAME.test(name ?? "") && (prefix === undefined || PREFIX.test(prefix));
   if (isKey && !TAKEN.test(text)) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",
-    expected: "your own label key, such as example.org/hands-off",
-  };
+  return invalid(
+    isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",
+    "your own label key, such as example.org/hands-off",
+  );
 }
 
 /** A field of `secrets.references`. One `**` at most keeps the search linear in the size of the object. */
@@ -203,10 +165,8 @@ export function checkFieldPattern(text: string): Checked<string> {
     steps.at(-1) !== "**" &&
     names.every((name) => /^(\*|\*?[\w-]+)(\[\])?$/.test(name));
   if (isValid) return { ok: true, value: text };
-  return {
-    ok: false,
-    what: "is not a valid field pattern",
-    expected:
-      "field names separated by dots, with at most one **: spec.tls.secretName or spec.**.*SecretRef",
-  };
+  return invalid(
+    "is not a valid field pattern",
+    "field names separated by dots, with at most one **: spec.tls.secretName or spec.**.*SecretRef",
+  );
 }
