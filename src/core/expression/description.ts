@@ -1,7 +1,6 @@
 import { isJsonList, type Json, listAt, textAt } from "../object/json.ts";
 import { evaluateExpression } from "./evaluation.ts";
-import type { Expression, Operand } from "./expression.ts";
-import { type FieldPath, fieldAt } from "./field-path.ts";
+import { type Expression, type FieldPath, fieldAt, type Operand } from "./expression.ts";
 
 /** The most fields in a description, characters of a value, and characters of an operator's message. */
 const FIELDS_MAX = 4;

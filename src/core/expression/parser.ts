@@ -1,5 +1,11 @@
-import type { Comparator, Expression, Operand } from "./expression.ts";
-import { type FieldPath, type FieldStep, memberPath } from "./field-path.ts";
+import {
+  type Comparator,
+  type Expression,
+  type FieldPath,
+  type FieldStep,
+  memberPath,
+  type Operand,
+} from "./expression.ts";
 import {
   type Cursor,
   fail,

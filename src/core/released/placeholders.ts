@@ -1,6 +1,6 @@
 import type { JsonObject } from "../object/json.ts";
-import { idOf } from "../object/live-object.ts";
-import { kindKey } from "../object/object-id.ts";
+import { annotationOf, idOf } from "../object/live-object.ts";
+import { kindKey, type ObjectId } from "../object/object-id.ts";
 import { leavesOf } from "../ownership/fields/field-set.ts";
 import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { formatPath } from "../ownership/fields/path.ts";
@@ -8,7 +8,6 @@ import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { givesNoData, isPlaceholder, readFillers } from "../ownership/rules/controller-fields.ts";
-import { BUNDLES } from "./ca-injection.ts";
 import type { ReleasedPath } from "./released-path.ts";
 
 export interface FilledObject {
@@ -40,4 +39,41 @@ export function findFilledPlaceholders(
       return [{ kind: "place", path, by: "controller", holder: "a program", isPlaceholder: true }];
     }),
   );
+}
+
+/**
+ * Annotations by which a manifest asks the CA injector of cert-manager for a certificate. Many charts write a placeholder beside
+ * them: taking the real one back would cut the API server off from the webhook.
+ * @see https://cert-manager.io/docs/concepts/ca-injector/
+ */
+const ASKING: readonly string[] = [
+  "cert-manager.io/inject-apiserver-ca",
+  "cert-manager.io/inject-ca-from",
+  "cert-manager.io/inject-ca-from-secret",
+];
+
+/** By kind key, where the CA bundle is. */
+const BUNDLES: ReadonlyMap<string, string> = new Map([
+  ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
+  [
+    "CustomResourceDefinition.apiextensions.k8s.io",
+    "/spec/conversion/webhook/clientConfig/caBundle",
+  ],
+  [
+    "MutatingWebhookConfiguration.admissionregistration.k8s.io",
+    "/webhooks/*/clientConfig/caBundle",
+  ],
+  [
+    "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+    "/webhooks/*/clientConfig/caBundle",
+  ],
+]);
+
+/** What the CA injector sets on an object that asks for it in Git. */
+export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly ReleasedPath[] {
+  const path = BUNDLES.get(kindKey(id));
+  if (path === undefined || ASKING.every((key) => annotationOf(body, key) === undefined)) {
+    return [];
+  }
+  return [{ kind: "pattern", path, by: "controller", holder: "the CA injector of cert-manager" }];
 }

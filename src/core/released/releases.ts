@@ -17,9 +17,8 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import type { Scaler } from "./autoscalers.ts";
-import { findInjectedPaths } from "./ca-injection.ts";
 import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";
-import { type FilledObject, findFilledPlaceholders } from "./placeholders.ts";
+import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
 import type { ReleasedPath } from "./released-path.ts";
 import { findGovernedPaths } from "./scaling-policies.ts";
 

@@ -3,7 +3,7 @@ import { CATALOGUE } from "../catalogue/catalogue.ts";
 import { compileExpression, compilePath } from "../catalogue/schema/entries.ts";
 import type { AutoscalerEntry } from "../catalogue/schema/integration.ts";
 import { evaluateExpression } from "../expression/evaluation.ts";
-import { fieldAt } from "../expression/field-path.ts";
+import { fieldAt } from "../expression/expression.ts";
 import {
   canonicalText,
   type Json,

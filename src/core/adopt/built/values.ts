@@ -11,8 +11,7 @@ import { formatPath } from "../../ownership/fields/path.ts";
 import { findChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
-import { imagesOf } from "./image.ts";
-import type { FieldGoal } from "./proof.ts";
+import { type FieldGoal, imagesOf } from "./proof.ts";
 import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
 
 const DEPTH_MAX = 12;

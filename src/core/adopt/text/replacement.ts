@@ -3,6 +3,7 @@ import { isJsonList, type Json } from "../../object/json.ts";
 import type { OpenText } from "./document.ts";
 import {
   columnOfMembers,
+  type Held,
   isBlockCollection,
   isBlockScalar,
   isFlow,
@@ -10,7 +11,6 @@ import {
   type Span,
   spanOf,
 } from "./node-span.ts";
-import type { Held } from "./node-trace.ts";
 import {
   flowWishOf,
   isBlock,

@@ -1,6 +1,5 @@
 import { invariant } from "../../base/invariant.ts";
-import type { Expression } from "../../expression/expression.ts";
-import type { FieldPath } from "../../expression/field-path.ts";
+import type { Expression, FieldPath } from "../../expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { parseKind } from "../../object/object-id.ts";
 

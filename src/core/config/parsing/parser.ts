@@ -1,11 +1,19 @@
+import { invariant } from "../../base/invariant.ts";
 import type { Parsed, Problem } from "../../base/problem.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
 import { expandReference } from "../../graph/associations/catalogue.ts";
 import type { Lint } from "../../manifest/manifest.ts";
-import type { AgentConfig, HooksConfig, StackConfig, WrittenIgnoreRule } from "../agent-config.ts";
-import { fillBranch } from "../values/git.ts";
+import type {
+  AgentConfig,
+  GitHubAppConfig,
+  HooksConfig,
+  PullRequestConfig,
+  StackConfig,
+  WrittenIgnoreRule,
+} from "../agent-config.ts";
+import { inferForge, isApiOfSource } from "../values/forge-address.ts";
+import { adoptBranchOf, fillBranch } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
-import { normaliseGitHubApp, normalisePreviews, normalisePullRequest } from "./forge.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
 import { type WrittenConfig, type WrittenStack, writtenConfig } from "./schema.ts";
@@ -181,4 +189,48 @@ export function refuseConfigFile(path: string, what: string): Problem {
     what,
     expected: "a configuration file; set its path with --config, or create one with lockstep init",
   };
+}
+
+function normalisePullRequest(stack: WrittenStack, cluster: string): PullRequestConfig | undefined {
+  const written = stack.reports.pullRequest;
+  if (written === undefined) return undefined;
+  const hasToken = (written.tokenFile ?? written.tokenEnv) !== undefined;
+  const { tokenFile, tokenEnv } = hasToken ? written : stack.source;
+  return {
+    ...written,
+    ...locateForge(stack),
+    tokenFile,
+    tokenEnv,
+    githubApp: hasToken ? undefined : normaliseGitHubApp(stack),
+    branch: adoptBranchOf({ cluster, stack: stack.name }),
+  };
+}
+
+/** Previews use the forge of `reports.pullRequest`, and have the same keys for a stack without that section. */
+function normalisePreviews(stack: WrittenStack, cluster: string): PullRequestConfig | undefined {
+  if (stack.previews?.enabled !== true) return undefined;
+  const { enabled: _, ...keys } = stack.previews;
+  const pullRequest = stack.reports.pullRequest ?? { ...keys, labels: [], includeRights: false };
+  return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
+}
+
+function normaliseGitHubApp(stack: WrittenStack): GitHubAppConfig | undefined {
+  const { githubApp } = stack.source;
+  return githubApp && { ...githubApp, ...locateForge(stack) };
+}
+
+function locateForge({
+  source,
+  reports: { pullRequest },
+}: WrittenStack): Pick<PullRequestConfig, "forge" | "api" | "repository" | "caFile"> {
+  const { forge, api, repository } = inferForge(source.url, {
+    ...pullRequest,
+    ...(source.githubApp && { forge: "github" }),
+  });
+  invariant(
+    forge !== undefined && api !== undefined && repository !== undefined,
+    "a forge that cannot be inferred is a validation error",
+  );
+  const inherited = isApiOfSource(source.url, { forge, api }) ? source.caFile : undefined;
+  return { forge, api, repository, caFile: pullRequest?.caFile ?? inherited };
 }

@@ -1,16 +1,24 @@
 import { z } from "zod";
 import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
+import { type Checked, invalid } from "../values/checked.ts";
 import { checkDuration } from "../values/duration.ts";
-import { FORGES } from "../values/forge-address.ts";
+import {
+  checkForgeApi,
+  checkForgeLabel,
+  checkForgeRepository,
+  FORGES,
+} from "../values/forge-address.ts";
 import {
   checkBranch,
+  checkCommit,
   checkEmail,
   checkPersonName,
+  checkSemverRange,
   checkSourceUrl,
+  checkTag,
   checkTrailer,
 } from "../values/git.ts";
-import { checkForgeApi, checkForgeLabel, checkForgeRepository } from "../values/pull-request.ts";
 import {
   checkExpression,
   checkFieldPath,
@@ -21,13 +29,32 @@ import {
   checkTime,
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
-import { checkCommit, checkSemverRange, checkTag } from "../values/source-keys.ts";
 import { CHECK_TEXT, checkFieldPattern } from "../values/text.ts";
 import { section, shortList, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitute.ts";
-import { allowConfig, serviceAccountConfig } from "./tenant.ts";
+
+/** `stacks[].serviceAccount` */
+const serviceAccountConfig = text(checkServiceAccount);
+
+/** `stacks[].allow` */
+const allowConfig = section({
+  namespaces: z.array(text(CHECK_TEXT.label)).default([]),
+  kinds: z.array(text(CHECK_TEXT.kind)).default([]),
+});
+
+function checkServiceAccount(written: string): Checked<{ namespace?: string; name: string }> {
+  const [, namespace, name] =
+    /^(?:([^/]+)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/.exec(written) ?? [];
+  if (name === undefined || !CHECK_TEXT.label(namespace ?? "default").ok) {
+    return invalid(
+      "is not a valid service account",
+      "name or namespace/name, such as shop/deployer",
+    );
+  }
+  return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
+}
 
 const HOUR_MS = 3_600_000;
 

@@ -1,6 +1,5 @@
 import { z } from "zod";
-import type { Expression } from "../../expression/expression.ts";
-import type { FieldPath } from "../../expression/field-path.ts";
+import type { Expression, FieldPath } from "../../expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../expression/parser.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { CHECK_TEXT } from "./text.ts";

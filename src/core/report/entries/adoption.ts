@@ -1,3 +1,4 @@
+import { structuredPatch } from "diff";
 import type { Adoption } from "../../adopt/adoption.ts";
 import { maskCredentials } from "../../base/masking.ts";
 import type { StackAdoption } from "../../documents/adoption-document.ts";
@@ -6,7 +7,6 @@ import type { StackStatus } from "../../documents/status-document.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { explainUnadopted } from "../../messages/adoption.ts";
 import { objectKey } from "../../object/object-id.ts";
-import { renderDiff } from "./diff.ts";
 
 /** What may be shown of an adopt edit. @param files - The texts before it. */
 export function describeAdoption(
@@ -41,4 +41,31 @@ export function describeAdoption(
 
 function whereOf({ file, line }: { readonly file?: string; readonly line?: number }): string {
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
+}
+
+/** Added plus removed lines. The search takes time in proportion to their square. */
+const CHANGED_LINES_MAX = 4_000;
+
+/**
+ * The difference of two texts in the unified form, without lines around it: they may be those of a Secret beside it. Empty when
+ * they are equal.
+ *
+ * @see https://www.gnu.org/software/diffutils/manual/html_node/Detailed-Unified.html
+ */
+export function renderDiff(path: string, before: string, after: string): string {
+  if (before === after) return "";
+  const patch = structuredPatch(path, path, `${before}\n`, `${after}\n`, "", "", {
+    context: 0,
+    maxEditLength: CHANGED_LINES_MAX,
+  });
+  const lines = patch?.hunks.flatMap((hunk) => [
+    `@@ -${rangeText(hunk.oldStart, hunk.oldLines)} +${rangeText(hunk.newStart, hunk.newLines)} @@`,
+    ...hunk.lines,
+  ]) ?? [`More than ${CHANGED_LINES_MAX} lines differ and are not shown.`];
+  return [`--- a/${path}`, `+++ b/${path}`, ...lines, ""].join("\n");
+}
+
+/** Like Git, omits a count of one, and gives an empty range the number of the line before it. */
+function rangeText(start: number, count: number): string {
+  return count === 1 ? String(start) : `${count === 0 ? start - 1 : start},${count}`;
 }

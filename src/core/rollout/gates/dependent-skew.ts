@@ -11,10 +11,9 @@ import {
 } from "../versions/version.ts";
 import type { EdgeEnd } from "./edge-end.ts";
 import { type GateFinding, gateOfVerdict, OPEN, shutGate, unknownVersionGate } from "./finding.ts";
-import { assessPresence } from "./presence.ts";
+import { assessPresence } from "./rolled-out.ts";
 import type { SkewWrite } from "./skew-write.ts";
-import { type Bound, ceilOf, knownVersions } from "./version-bounds.ts";
-import { wantedVersion } from "./wanted-version.ts";
+import { type Bound, ceilOf, knownVersions, wantedVersion } from "./version-bounds.ts";
 
 type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">;
 

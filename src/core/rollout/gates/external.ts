@@ -2,7 +2,7 @@ import { EXTERNAL_FAULTS } from "../versions/external.ts";
 import { parseVersion, type Version } from "../versions/version.ts";
 import type { EdgeEnd } from "./edge-end.ts";
 import { type GateFinding, gateOfVerdict, OPEN, shutGate, unknownVersionGate } from "./finding.ts";
-import { assessPresence } from "./presence.ts";
+import { assessPresence } from "./rolled-out.ts";
 
 /** What is asked of a target outside the cluster. */
 export interface ExternalQuestion {

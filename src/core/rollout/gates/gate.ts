@@ -15,10 +15,8 @@ import {
   shutGate,
   unknownVersionGate,
 } from "./finding.ts";
-import { assessPresence } from "./presence.ts";
-import { assessReady, assessRolledOut } from "./rolled-out.ts";
-import { ceilOf } from "./version-bounds.ts";
-import { sentVersion, wantedVersion } from "./wanted-version.ts";
+import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
+import { ceilOf, sentVersion, wantedVersion } from "./version-bounds.ts";
 
 /**
  * Looks at the gate of one edge before a pending change of its dependent. `lockstep` edges are `checkSkew`'s, informational

@@ -1,4 +1,5 @@
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
+import type { Edge } from "../../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
 import { readVersions } from "../versions/running.ts";
 import {
@@ -21,11 +22,9 @@ import {
   unknownVersionGate,
 } from "./finding.ts";
 import { rolledOutGate } from "./gate.ts";
-import { assessPresence } from "./presence.ts";
+import { assessPresence } from "./rolled-out.ts";
 import type { SkewWrite } from "./skew-write.ts";
-import { floorOf, knownVersions } from "./version-bounds.ts";
-import { type Direction, findDirection } from "./version-direction.ts";
-import { wantedVersion } from "./wanted-version.ts";
+import { floorOf, knownVersions, surelyHighest, wantedVersion } from "./version-bounds.ts";
 
 interface Upward {
   readonly write: SkewWrite;
@@ -204,4 +203,27 @@ function isHeldByDependents(
 function mergeOverrides(rise: GateFinding, rollout: GateFinding): GateFinding {
   if (rollout.blockers.length > 0) return rollout;
   return rise.overrides.length > 0 ? rise : rollout;
+}
+
+/** What a write does to the highest version of its object. */
+type Direction = "raises" | "keeps" | "lowers";
+
+/**
+ * Judged against the versions that the dependent runs for sure: where its highest one is not known, a write above all
+ * that is known may raise it, and one at or below cannot. A write without a version raises nothing.
+ */
+function findDirection(
+  write: SkewWrite,
+  to: {
+    readonly written: Version | undefined;
+    readonly paths: VersionPaths;
+    readonly compare: Edge["compare"];
+  },
+): Direction {
+  if (to.written === undefined) return "keeps";
+  if (write.isMadeAnew === true) return "raises";
+  const highest = surelyHighest(write.self, { paths: to.paths, trust: "status" });
+  if (highest === undefined) return "raises";
+  if (mayExceed(to.written, highest, to.compare)) return "raises";
+  return compareVersions(to.written, highest, "full") < 0 ? "lowers" : "keeps";
 }

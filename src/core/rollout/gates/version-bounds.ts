@@ -1,3 +1,4 @@
+import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import type { Party } from "../party.ts";
 import type { RolloutReading } from "../reading.ts";
@@ -9,7 +10,6 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import { sentVersion } from "./wanted-version.ts";
 
 /** The lowest or highest version that an object runs or is about to run. */
 export type Bound =
@@ -98,4 +98,16 @@ function boundOf(
   return version === undefined
     ? { kind: "unknown", detail: "it declares no version" }
     : { kind: "version", version };
+}
+
+/** `git(X)` of the skew rule: the version text that Git wants, or the live spec of an object that is not ours. */
+export function wantedVersion(party: Party, paths: VersionPaths): string | undefined {
+  const body = party.intent ?? party.reading?.object;
+  return body === undefined ? undefined : declaredVersion(body, paths);
+}
+
+/** The version text of a write that was decided after the reading was made; `undefined` when there is none. */
+export function sentVersion(party: Party, paths: VersionPaths): string | undefined {
+  const body = party.planned ?? (party.change === "sent" ? party.intent : undefined);
+  return body === undefined ? undefined : declaredVersion(body, paths);
 }

@@ -1,16 +1,29 @@
 import { memoize } from "../../base/memoize.ts";
-import { valueAt } from "../../object/json.ts";
+import { pathText } from "../../base/text.ts";
+import { describeCause, describeFields } from "../../expression/description.ts";
+import {
+  evaluateExpression,
+  findMistypedFields,
+  isScalar,
+  isWellFormedCondition,
+} from "../../expression/evaluation.ts";
+import type { Expression } from "../../expression/expression.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  valueAt,
+} from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
-import { findCatalogueRule } from "../health-rule.ts";
+import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import { isObserved, notObservedText } from "../observed-generation.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionStatus, conditionText, hasStatus } from "../status.ts";
+import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessByConventions, readSigns } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
-import { findMalformedField } from "./malformed-status.ts";
-import { assessByCatalogueRule, assessByUserRule } from "./rule.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
@@ -86,4 +99,87 @@ export function isHealthUnknown(reading: RolloutReading): boolean {
   if (!hasStatus(object)) return true;
   const hasRule = findCatalogueRule(object)?.ready !== undefined;
   return !hasRule && verdict.reason === "NotReady" && readSigns(reading).length === 0;
+}
+
+type Clause = "failed" | "progressing" | "ready";
+
+const INTRODUCTIONS: Readonly<Record<Clause, string>> = {
+  failed: "the health rule reports a failure",
+  progressing: "the health rule reports a rollout",
+  ready: "the health rule's ready condition is not met",
+};
+
+function assessByUserRule(object: JsonObject, rule: HealthRule): Verdict {
+  return assess(object, rule, (expression, clause) => {
+    const fields = describeFields(expression, object);
+    return `${INTRODUCTIONS[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;
+  });
+}
+
+function assessByCatalogueRule(object: JsonObject, rule: HealthRule): Verdict {
+  const verdict = assess(object, rule, (expression) => describeCause(expression, object));
+  return verdict.kind === "ok" || hasStatus(object) ? verdict : NO_STATUS;
+}
+
+/** An unknown result is neither ready nor failed. */
+function assess(
+  object: JsonObject,
+  rule: HealthRule,
+  describe: (expression: Expression, clause: Clause) => string,
+): Verdict {
+  if (rule.failed !== undefined && evaluateExpression(rule.failed, object) === "true") {
+    return failed(describe(rule.failed, "failed"));
+  }
+  if (rule.progressing !== undefined && evaluateExpression(rule.progressing, object) === "true") {
+    return waiting("RollingOut", describe(rule.progressing, "progressing"));
+  }
+  if (rule.ready !== undefined && evaluateExpression(rule.ready, object) !== "true") {
+    return waiting("NotReady", describe(rule.ready, "ready"));
+  }
+  // A missing field reports no failure, but an unreadable one might.
+  const [mistyped] = [rule.failed, rule.progressing].flatMap((each) =>
+    each === undefined ? [] : findMistypedFields(each, object),
+  );
+  return mistyped === undefined ? OK : waiting("NotReady", `${mistyped} has an unexpected type`);
+}
+
+/** A status field with a conventional name and another type. What cannot be read might contradict the rest of the status. */
+export function findMalformedField(object: JsonObject): string | undefined {
+  const status = valueAt(object, "status") ?? {};
+  if (!isJsonObject(status)) return "status";
+  const malformed = Object.entries(status).find(
+    ([key, value]) => value !== null && !isWellFormed(key, value, status),
+  );
+  return malformed && pathText(["status", malformed[0]]);
+}
+
+function isWellFormed(key: string, value: Json, status: JsonObject): boolean {
+  switch (key) {
+    case "observedGeneration":
+      return typeof value === "number" || typeof value === "string";
+    case "replicas":
+      // Without a count beside it, this may describe each replica.
+      return isScalar(value) || status["readyReplicas"] === undefined;
+    case "errorMessage":
+    case "failureMessage":
+    case "ready":
+    case "phase":
+      return isScalar(value);
+    case "conditions":
+      return isConditionList(value);
+    default:
+      return hasWellFormedParts(isJsonList(value) ? value : [value]);
+  }
+}
+
+/** If one part lists conditions, as in `status.ingress[]`, the others must be readable too. */
+function hasWellFormedParts(parts: readonly Json[]): boolean {
+  return (
+    !parts.some((part) => isJsonList(valueAt(part, "conditions"))) ||
+    parts.every((part) => isJsonObject(part) && isConditionList(part["conditions"] ?? []))
+  );
+}
+
+function isConditionList(value: Json): boolean {
+  return isJsonList(value) && value.every(isWellFormedCondition);
 }

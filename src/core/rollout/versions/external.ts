@@ -2,7 +2,7 @@ import { CATALOGUE } from "../../catalogue/catalogue.ts";
 import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
 import type { EndpointEntry } from "../../catalogue/schema/integration.ts";
 import { evaluateExpression } from "../../expression/evaluation.ts";
-import { fieldAt } from "../../expression/field-path.ts";
+import { fieldAt } from "../../expression/expression.ts";
 import { type Json, textAt } from "../../object/json.ts";
 import { type ObjectRef, objectKey } from "../../object/object-id.ts";
 import { parseVersion } from "./version.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/object/json.ts";
-import { findMalformedField } from "../../../../src/core/rollout/health/malformed-status.ts";
+import { findMalformedField } from "../../../../src/core/rollout/health/health.ts";
 import { judgeState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
 /** Copies of a value in which one part has the wrong shape. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { memberPath } from "../../../../src/core/expression/field-path.ts";
+import { memberPath } from "../../../../src/core/expression/expression.ts";
 import { declaredVersion, isScaledToNothing } from "../../../../src/core/graph/declared-version.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 import { liveObject } from "../../../support/rollout/rollout-builders.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { memberPath } from "../../../../src/core/expression/field-path.ts";
+import { memberPath } from "../../../../src/core/expression/expression.ts";
 import type { VersionPath } from "../../../../src/core/graph/declared-version.ts";
 import { renderGraph } from "../../../../src/core/graph/diagram.ts";
 import { describeGraph } from "../../../../src/core/graph/document.ts";

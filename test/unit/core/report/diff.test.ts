@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderDiff } from "../../../../src/core/report/entries/diff.ts";
+import { renderDiff } from "../../../../src/core/report/entries/adoption.ts";
 
 test.each([
   ["changed", "a\nsecret\nb\n", "A\nsecret\nB\n", "@@ -1 +1 @@\n-a\n+A\n@@ -3 +3 @@\n-b\n+B\n"],

@@ -8,8 +8,14 @@ import {
   type Step,
 } from "../../../object/json.ts";
 import { readPartCounts } from "./counts.ts";
-import { currentKeys, isMistypedState, MAIN_KEYS, statusPath, unreadable } from "./fields.ts";
-import { flagOf } from "./flags.ts";
+import {
+  currentKeys,
+  flagOf,
+  isMistypedState,
+  MAIN_KEYS,
+  statusPath,
+  unreadable,
+} from "./fields.ts";
 import { isBadWord, type Meaning, meaningOf, type Sign } from "./vocabulary.ts";
 
 /** Fields about past or side work, which may have failed without harm to the object. */

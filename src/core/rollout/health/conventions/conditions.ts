@@ -1,7 +1,14 @@
 import { describeCondition } from "../../../expression/description.ts";
 import { isJsonList, type Json, type JsonObject, listAt, textAt } from "../../../object/json.ts";
-import { isTask } from "./kind-roles.ts";
-import { isOnlyAStep, isWork, type Meaning, meaningOf, type Sign, wordsOf } from "./vocabulary.ts";
+import {
+  isOnlyAStep,
+  isTask,
+  isWork,
+  type Meaning,
+  meaningOf,
+  type Sign,
+  wordsOf,
+} from "./vocabulary.ts";
 
 /** `Ready` may be about the previous spec, so these must be true beside it. */
 const REQUIRED =

@@ -1,6 +1,13 @@
 import { pathText, quoted } from "../../../base/text.ts";
 import { withStatusMessage } from "../../../expression/description.ts";
-import { type JsonObject, listAt, objectAt, textAt } from "../../../object/json.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../object/json.ts";
 import { idOf } from "../../../object/live-object.ts";
 import { kindKey } from "../../../object/object-id.ts";
 import type { RolloutReading } from "../../reading.ts";
@@ -9,12 +16,16 @@ import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { findGroups, readComponentCounts, readComponents } from "./components.ts";
 import { isSummedUp, mayBeFirstRun, readConditions } from "./conditions.ts";
 import { readCounts } from "./counts.ts";
-import { findStateFields, readErrors, readStates } from "./fields.ts";
-import { readFlags, readPartFlags } from "./flags.ts";
-import { isTask } from "./kind-roles.ts";
-import { isReceipt } from "./receipts.ts";
-import { readStaleness } from "./staleness.ts";
-import type { Sign } from "./vocabulary.ts";
+import {
+  findStateFields,
+  readErrors,
+  readFlags,
+  readPartFlags,
+  readStates,
+  statusPath,
+  unreadable,
+} from "./fields.ts";
+import { isRecord, isTask, type Sign } from "./vocabulary.ts";
 
 const QUOTED_FIELDS_MAX = 6;
 
@@ -93,4 +104,86 @@ function suggestExpression(object: JsonObject): string {
   const type = textAt(condition, "type");
   if (type !== undefined) return `condition(${quoted(type)})`;
   return `exists(${pathText(["status", ...Object.keys(status).slice(0, 1)])})`;
+}
+
+/** Other names for `observedGeneration`. With any other prefix it may be the generation of another object. */
+const GENERATION =
+  /^(?:last|(?:last|controller|operator|scheduler)Observed|(?:last)?(?:applied|processed|reconciled|successful|synced))Generation$/i;
+const NESTED_GENERATIONS = ["observed", "reconciled"];
+
+const TARGET_VERSIONS = ["targetVersion", "desiredVersion"];
+const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
+
+/** Signs that the rest of the status is about an earlier spec. */
+function readStaleness(reading: RolloutReading): readonly Sign[] {
+  return [...readGenerations(reading), ...readVersions(reading)];
+}
+
+/** Without a status subresource, writing a generation would outdate it. */
+function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
+  if (!facts.hasStatusSubresource) return [];
+  const generation = numberAt(object, "metadata", "generation") ?? 0;
+  const status = objectAt(object, "status") ?? {};
+  const paths = Object.keys(status).flatMap((key) => {
+    if (/^generations?$/.test(key)) return NESTED_GENERATIONS.map((inner) => [key, inner]);
+    return GENERATION.test(key) ? [[key]] : [];
+  });
+  return paths.flatMap((steps): Sign[] => {
+    const value = valueAt(status, ...steps) ?? generation;
+    if (typeof value === "object") return [unreadable(...steps)];
+    const seen = Number(value);
+    return seen < generation
+      ? [{ meaning: "waiting", message: `${statusPath(...steps)} is ${seen}, not ${generation}` }]
+      : [];
+  });
+}
+
+function readVersions({ object }: RolloutReading): readonly Sign[] {
+  const target = TARGET_VERSIONS.find((key) => versionAt(object, key) !== "");
+  const current = CURRENT_VERSIONS.find((key) => versionAt(object, key) !== "");
+  if (target === undefined || current === undefined) return [];
+  // A target of 8.0 is met by 8.0.32 and by 8.0-alpine.
+  return `${versionAt(object, current)}.`.startsWith(`${versionAt(object, target)}.`)
+    ? []
+    : [{ meaning: "waiting", message: `status.${current} is not yet status.${target}` }];
+}
+
+function versionAt(object: JsonObject, key: string): string {
+  return (textAt(object, "status", key) ?? "").replace(/^v/, "").replaceAll(/[-+]/g, ".");
+}
+
+/** What another system hands out when it has taken an object. */
+const IDENTIFIER = /(?:^id|^arn|Id|ID|Arn|ARN)$/;
+const DETAIL = /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Update|Applied)\w*)$/;
+
+/** Whether a status without any sign shows that the operator has done all that it will ever report. */
+function isReceipt({ object, facts: { statusSchema } }: RolloutReading): boolean {
+  const status = objectAt(object, "status") ?? {};
+  if (reportsOnlyVersion(status)) return true;
+  const keys = Object.keys(status);
+  const isFilledIn = Object.values(status).every(
+    (value) =>
+      (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
+  );
+  // Where no schema rules out that conditions will follow, only a kind with nothing to start is trusted.
+  const isAllThereIs =
+    statusSchema === undefined || statusSchema.isOpen
+      ? isRecord(idOf(object).kind)
+      : statusSchema.fields.every(isReceiptField);
+  return isAllThereIs && isFilledIn && keys.every(isReceiptField) && keys.some(isProof);
+}
+
+/** For a status that says nothing else, a running version is the positive sign. Version gates compare it. */
+function reportsOnlyVersion(status: JsonObject): boolean {
+  const { version, observedGeneration: _, ...rest } = status;
+  return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
+}
+
+/** An outdated generation never gets here. */
+function isProof(key: string): boolean {
+  return key === "observedGeneration" || IDENTIFIER.test(key);
+}
+
+function isReceiptField(key: string): boolean {
+  return isProof(key) || (DETAIL.test(key) && !/Error|Fail|Status|State|Result/.test(key));
 }
