@@ -25,6 +25,7 @@ import { findSources } from "../../core/restart/sources.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { findRelated } from "../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
+import { inputsSecretId } from "../source/input-history.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
 
@@ -122,18 +123,14 @@ function stateNeeds(
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
   ];
   if (hasRestarts) needs.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
-  if (hasInputs) needs.push({ ...inputsOf(state), verbs: ["get", "patch"] });
+  if (hasInputs) needs.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
   // RBAC cannot limit a POST by name.
   if (hasRestarts || hasInputs) needs.push({ ...SECRET, namespace, verbs: ["create"] });
   for (const earlier of stack.renamedFrom.map((name) => parentId(name, namespace))) {
-    const ids = [earlier, inputsOf(earlier), { ...earlier, ...LEASE }];
+    const ids = [earlier, inputsSecretId(earlier), { ...earlier, ...LEASE }];
     needs.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
   }
   return needs;
-}
-
-function inputsOf(state: ObjectId): ObjectId {
-  return { ...state, ...SECRET, name: `${state.name}-inputs` };
 }
 
 /** A CRD says whether its kind reports `observedGeneration`. The lists tell a removed API from an unavailable one. */

@@ -30,11 +30,13 @@ export type BlameAnswer =
   | { readonly kind: "unmanaged"; readonly id: string }
   | { readonly kind: "unreadable"; readonly id: string; readonly reason: string }
   /** Neither Git nor the cluster has it; or nobody knows what Git has. */
-  | {
-      readonly kind: "unknown";
-      readonly problems: readonly Problem[];
-      readonly refusal: RefusalStatus | undefined;
-    };
+  | UnknownAnswer;
+
+export interface UnknownAnswer {
+  readonly kind: "unknown";
+  readonly problems: readonly Problem[];
+  readonly refusal: RefusalStatus | undefined;
+}
 
 /**
  * Reads one object freshly and says who owns what of it. Writes nothing.
@@ -50,7 +52,7 @@ export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<B
   if (ref === undefined) return nobodyKnows(stack);
   const id = objectKey(ref.id);
   const sighting = await stack.setup.ports.cluster.read(ref);
-  if (sighting.kind === "present") return blameLive(stack, ref.id, [sighting.object, manifest]);
+  if (sighting.kind === "present") return blameLive(stack, ref.id, sighting.object, manifest);
   if (sighting.kind === "unreadable") return { kind: "unreadable", id, reason: sighting.reason };
   return manifest === undefined
     ? nobodyKnows(stack)
@@ -60,7 +62,8 @@ export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<B
 async function blameLive(
   stack: Reconciler,
   id: ObjectId,
-  [live, manifest]: readonly [live: JsonObject, manifest: Manifest | undefined],
+  live: JsonObject,
+  manifest: Manifest | undefined,
 ): Promise<BlameAnswer> {
   const { rules } = stack.setup;
   const isOurs = manifest !== undefined || isMember(live, rules);
@@ -135,7 +138,7 @@ async function findRef(
   return { id: { ...asked, namespace }, apiVersion };
 }
 
-function nobodyKnows(stack: Reconciler): BlameAnswer {
+export function nobodyKnows(stack: Reconciler): UnknownAnswer {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
   return { kind: "unknown", problems, refusal: stack.errors.get("source") };
 }

@@ -1,19 +1,14 @@
-import type { Problem } from "../../core/base/problem.ts";
 import type { StackConsumers } from "../../core/documents/consumers.ts";
-import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { describeConsumers } from "../../core/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { nobodyKnows, type UnknownAnswer } from "./blame.ts";
 
 /** Who of one stack uses a Secret or ConfigMap; or why nobody knows what Git has. */
 export type ConsumersAnswer =
   | { readonly kind: "known"; readonly answer: StackConsumers }
-  | {
-      readonly kind: "unknown";
-      readonly problems: readonly Problem[];
-      readonly refusal: RefusalStatus | undefined;
-    };
+  | UnknownAnswer;
 
 /**
  * Says which workloads of the stack use a Secret or ConfigMap, and what another content of it does. Reads the source once.
@@ -24,18 +19,9 @@ export type ConsumersAnswer =
 export async function findConsumers(stack: Reconciler, asked: ObjectId): Promise<ConsumersAnswer> {
   await stack.source.fetch();
   await stack.source.activate();
-  const {
-    source: { desired },
-    setup,
-  } = stack;
-  if (desired === undefined) {
-    return {
-      kind: "unknown",
-      problems: stack.source.problems,
-      refusal: stack.errors.get("source"),
-    };
-  }
-  const { config, ports, rules } = setup;
+  const { desired } = stack.source;
+  if (desired === undefined) return nobodyKnows(stack);
+  const { config, ports, rules } = stack.setup;
   const id = { ...asked, namespace: asked.namespace === "" ? config.namespace : asked.namespace };
   const sighting = await ports.cluster.read({ id, apiVersion: "v1" });
   return {

@@ -1,4 +1,3 @@
-import { ClusterError } from "../../core/base/errors.ts";
 import type { StackDisown } from "../../core/documents/disown-document.ts";
 import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, listAt } from "../../core/object/json.ts";
@@ -11,9 +10,7 @@ import {
   type WaveOwner,
 } from "../../core/restart/disown.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-
-/** How often it is tried again after somebody else wrote the source. */
-const CONFLICTS_MAX = 5;
+import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
 
 /**
  * Takes from a Secret or ConfigMap the ownerReferences that Wave put there for workloads of the stack, because a person asks for it.
@@ -29,14 +26,7 @@ export async function disownSource(
 ): Promise<StackDisown> {
   const namespace = asked.namespace === "" ? stack.setup.config.namespace : asked.namespace;
   const id = { ...asked, namespace };
-  for (let tries = 1; tries < CONFLICTS_MAX; tries += 1) {
-    try {
-      return await disownOnce(stack, id, how);
-    } catch (error) {
-      if (!(error instanceof ClusterError) || error.code !== "conflict") throw error;
-    }
-  }
-  return disownOnce(stack, id, how);
+  return retryConflicts(async () => disownOnce(stack, id, how));
 }
 
 async function disownOnce(
@@ -47,10 +37,9 @@ async function disownOnce(
   const { cluster } = setup.ports;
   const ref = { id, apiVersion: "v1" };
   const told = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
-  const seen = await cluster.read(ref);
-  if (seen.kind === "unreadable") throw new ClusterError("forbidden", seen.reason);
-  if (seen.kind !== "present") return { ...told, source: "absent", ...NOTHING };
-  const owners = findWaveOwners(seen.object);
+  const source = liveOrThrow(await cluster.read(ref));
+  if (source === undefined) return { ...told, source: "absent", ...NOTHING };
+  const owners = findWaveOwners(source);
   const ours: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] = [];
   for (const owner of owners) {
     const live = await readOwner(setup, owner, id.namespace);
@@ -58,7 +47,7 @@ async function disownOnce(
   }
   const uids = new Set(ours.map(({ uid }) => uid));
   if (uids.size > 0 && !isDryRun) {
-    await cluster.patchOwnership({ ref, patch: planDisown(seen.object, uids) });
+    await cluster.patchOwnership({ ref, patch: planDisown(source, uids) });
   }
   return {
     ...told,

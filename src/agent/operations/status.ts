@@ -1,6 +1,6 @@
-import { stackObjectName } from "../../core/base/stack-object-name.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { assessWatch } from "../../core/inventory/agent-liveness.ts";
+import { leaseRef } from "../../core/inventory/stack-parent.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -11,14 +11,8 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
-  const { agentNamespace: namespace, ports, rules } = stack.setup;
-  const id = {
-    group: "coordination.k8s.io",
-    kind: "Lease",
-    namespace,
-    name: stackObjectName(rules.name),
-  };
-  const lease = await ports.ownCluster.read({ id, apiVersion: "coordination.k8s.io/v1" });
+  const { ports, rules } = stack.setup;
+  const lease = await ports.ownCluster.read(leaseRef(stack.setup.parent));
   const parent = stack.state.current?.live;
   const { manager } = rules;
   return { ...status, watch: assessWatch({ lease, parent, manager, nowMs: ports.clock.now() }) };

@@ -129,7 +129,8 @@ async function askHolder(
   { onStatus, hasConfirmed }: SyncOptions,
   isAlive: boolean,
 ): Promise<StackStatus | undefined> {
-  const status = await readHoldersStatus(stack);
+  stack.state.invalidate();
+  const status = (await stack.state.readStatus()) ?? stack.status;
   onStatus(status);
   if (stack.errors.has("source")) return withOwnRefusals(stack, status);
   const isUnheard =
@@ -150,11 +151,6 @@ async function beginToWait(stack: Reconciler, holder: string): Promise<void> {
     holder,
   });
   await stack.source.fetch();
-}
-
-async function readHoldersStatus(stack: Reconciler): Promise<StackStatus> {
-  stack.state.invalidate();
-  return (await stack.state.readStatus()) ?? stack.status;
 }
 
 /** What the repository refused us belongs to the answer, whoever wrote the status. */

@@ -1,15 +1,14 @@
-import { ClusterError } from "../../core/base/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liveness.ts";
-import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import { leaseRef, parentId, readParent } from "../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../core/inventory/status-text.ts";
-import { objectKey } from "../../core/object/object-id.ts";
 import type { Dependency } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "../siblings/registry.ts";
+import { readStateObject } from "../state/store.ts";
 
 /** Reads the state of the other stacks in the configuration, whichever process leads them. */
 export class OtherStacks {
@@ -56,20 +55,10 @@ export async function readStoredStatus(
   name: string,
 ): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
   const id = parentId(name, agentNamespace);
-  const [state, lease] = await Promise.all([
-    ports.ownCluster.read({ id, apiVersion: "v1" }),
-    ports.ownCluster.read({
-      id: { ...id, group: "coordination.k8s.io", kind: "Lease" },
-      apiVersion: "coordination.k8s.io/v1",
-    }),
+  const [parent, lease] = await Promise.all([
+    readStateObject(ports.ownCluster, id),
+    ports.ownCluster.read(leaseRef(id)),
   ]);
-  if (state.kind === "unreadable") {
-    throw new ClusterError(
-      "forbidden",
-      `${objectKey(id)}: cannot read the state ConfigMap: ${state.reason}`,
-    );
-  }
-  const parent = state.kind === "present" ? state.object : undefined;
   const content = parent && readParent(parent);
   const status = readStatus(content?.status ?? "") ?? emptyStatus(name);
   const signs = { lease, parent, manager: rules.manager, nowMs: ports.clock.now() };

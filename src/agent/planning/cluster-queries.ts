@@ -4,10 +4,10 @@ import { ClusterError } from "../../core/base/errors.ts";
 import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
 import type { VersionPaths } from "../../core/graph/declared-version.ts";
 import { APPLY_SET_KEYS } from "../../core/inventory/apply-set.ts";
-import { readParent } from "../../core/inventory/stack-parent.ts";
+import { readParent, toolOf } from "../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { mayDeclareVersion } from "../../core/object/kind-family.ts";
-import { annotationOf, labelOf } from "../../core/object/live-object.ts";
+import { labelOf } from "../../core/object/live-object.ts";
 import {
   apiVersionOf,
   kindKey,
@@ -38,6 +38,7 @@ import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { type ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
 import { listRelated } from "../cache/related.ts";
+import { podSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 
 export type QueryAnswer = { readonly object: ObjectKey } & (
@@ -148,25 +149,20 @@ async function readPods(
   cluster: ClusterPort,
 ): Promise<Pick<RolloutReading, "pods" | "replicaSets">> {
   if (wanted === undefined) return { pods: [], replicaSets: [] };
-  const { hasReplicaSets } = wanted;
   const labelSelector = labelSelectorText(wanted.selector);
-  const selection = { namespace: ref.id.namespace, labelSelector, name: "" };
+  const { namespace } = ref.id;
   const [pods, replicaSets] = await Promise.all([
-    cluster.list({ ...selection, apiVersion: "v1", kind: "Pod" }),
-    hasReplicaSets ? cluster.list({ ...selection, apiVersion: "apps/v1", kind: "ReplicaSet" }) : [],
+    cluster.list({ ...podSelection("Pod", namespace), labelSelector }),
+    wanted.hasReplicaSets
+      ? cluster.list({ ...podSelection("ReplicaSet", namespace), labelSelector })
+      : [],
   ]);
   return { pods, replicaSets };
 }
 
 async function listPods(namespace: string, cluster: ClusterPort): Promise<ListedPods> {
   try {
-    return await cluster.list({
-      apiVersion: "v1",
-      kind: "Pod",
-      namespace,
-      labelSelector: "",
-      name: "",
-    });
+    return await cluster.list(podSelection("Pod", namespace));
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return "unreadable";
@@ -174,15 +170,11 @@ async function listPods(namespace: string, cluster: ClusterPort): Promise<Listed
 }
 
 export async function dryRun(
-  question: { readonly ref: ObjectRef; readonly body: JsonObject },
+  { ref, body }: Pick<Query<"dry-run">, "ref" | "body">,
   cluster: ClusterPort,
 ): Promise<DryRunAnswer> {
   try {
-    const { object } = await cluster.apply({
-      ref: question.ref,
-      body: question.body,
-      isDryRun: true,
-    });
+    const { object } = await cluster.apply({ ref, body, isDryRun: true });
     return { kind: "accepted", object };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -191,13 +183,9 @@ export async function dryRun(
   }
 }
 
-async function probe(
-  question: { readonly ref: ObjectRef; readonly body: JsonObject },
-  cluster: ClusterPort,
-): Promise<ProbeAnswer> {
+async function probe({ ref, body }: Query<"probe">, cluster: ClusterPort): Promise<ProbeAnswer> {
   try {
-    const object = await cluster.probeCreate({ ref: question.ref, body: question.body });
-    return { kind: "clean", object };
+    return { kind: "clean", object: await cluster.probeCreate({ ref, body }) };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { kind: "impossible", retry: error.retry, message: error.message };
@@ -219,7 +207,6 @@ export async function answerDependents(
   ownSets: readonly string[],
   targets: readonly ObjectId[],
 ): Promise<ReadonlyMap<ObjectKey, FoundDependents>> {
-  if (targets.length === 0) return new Map();
   const limit = pLimit(setup.concurrency);
   const lists = new Map<string, Promise<Listed>>();
   async function listOnce(kind: string, labelSelector: string): Promise<Listed> {
@@ -269,7 +256,7 @@ function findKindsOfOthers(
 
 /** The annotation is a word of Lockstep's: sets of other tools say nothing by it. */
 function isOfAgent(parent: JsonObject): boolean {
-  return annotationOf(parent, APPLY_SET_KEYS.tooling)?.split("/")[0] === "lockstep";
+  return toolOf(parent) === "lockstep";
 }
 
 /** A kind that is not served has no objects. */

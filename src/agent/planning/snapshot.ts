@@ -46,10 +46,10 @@ export class Snapshot {
     this.#changed.add(key);
   };
   readonly memory = new Memory(this.#markChanged);
-  readonly #earlier = new Answers<string, EarlierManifest>(this.#markChanged);
-  readonly #dryRuns = new Answers<string, DryRunAnswer>(this.#markChanged);
-  readonly #probes = new Answers<string, ProbeAnswer>(this.#markChanged);
-  readonly #versions = new Answers<string, Sighting>(this.#markChanged);
+  readonly #earlier = new Answers<EarlierManifest>(this.#markChanged);
+  readonly #dryRuns = new Answers<DryRunAnswer>(this.#markChanged);
+  readonly #probes = new Answers<ProbeAnswer>(this.#markChanged);
+  readonly #versions = new Answers<Sighting>(this.#markChanged);
   readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
@@ -129,31 +129,14 @@ export class Snapshot {
       case "source":
         break;
       case "at-version":
-        return this.#versions.set(
-          object,
-          answer.key,
-          answer.value,
-          answer.value.kind === "unreadable" ? 0 : Infinity,
-        );
+        return this.#versions.set(answer, answer.value.kind === "unreadable" ? 0 : Infinity);
       case "dry-run":
-        return this.#dryRuns.set(
-          object,
-          answer.key,
-          answer.value,
-          isLastingRejection(answer.key, answer.value) ? nowMs + REJECTED_MS : 0,
-        );
+        return this.#dryRuns.set(answer, isLastingRejection(answer) ? nowMs + REJECTED_MS : 0);
       case "probe":
-        return this.#probes.set(
-          object,
-          answer.key,
-          answer.value,
-          isLastingProbe(answer.key, answer.value) ? Infinity : 0,
-        );
+        return this.#probes.set(answer, isLastingProbe(answer) ? Infinity : 0);
       case "manifest-at":
         return this.#earlier.set(
-          object,
-          answer.key,
-          answer.value,
+          answer,
           typeof answer.value === "string" ? nowMs + MISSING_MS[answer.value] : Infinity,
         );
     }
@@ -190,35 +173,41 @@ export class Snapshot {
 }
 
 /** An accepted dry run and a rejected preflight go into the object's memory instead. */
-function isLastingRejection(key: string, answer: DryRunAnswer): boolean {
-  return answer.kind === "refused" && answer.refusal.retry !== "after-wait" && !isPreflightKey(key);
+function isLastingRejection({ key, value }: Answer<DryRunAnswer>): boolean {
+  return value.kind === "refused" && value.refusal.retry !== "after-wait" && !isPreflightKey(key);
 }
 
 /** A probe that leads to a delete must be fresh. */
-function isLastingProbe(key: string, answer: ProbeAnswer): boolean {
-  return (answer.kind === "clean" || answer.retry !== "after-wait") && !key.startsWith(RECREATION);
+function isLastingProbe({ key, value }: Answer<ProbeAnswer>): boolean {
+  return (value.kind === "clean" || value.retry !== "after-wait") && !key.startsWith(RECREATION);
+}
+
+interface Answer<Value> {
+  readonly object: ObjectKey;
+  readonly key: string;
+  readonly value: Value;
 }
 
 /** Answers that are kept for one object. The oldest is dropped first, and asked for again if needed. */
 const PER_OBJECT_MAX = 4;
 
 /** Answers to one type of query, each about one object and valid until its own time. */
-class Answers<Key extends string, Value> {
+class Answers<Value> {
   readonly #onChange: (object: ObjectKey) => void;
-  readonly #values = new Map<Key, Value>();
-  readonly #byObject = new Map<ObjectKey, readonly Key[]>();
-  readonly #expiring = new Map<Key, { readonly object: ObjectKey; readonly untilMs: number }>();
+  readonly #values = new Map<string, Value>();
+  readonly #byObject = new Map<ObjectKey, readonly string[]>();
+  readonly #expiring = new Map<string, { readonly object: ObjectKey; readonly untilMs: number }>();
 
   constructor(onChange: (object: ObjectKey) => void) {
     this.#onChange = onChange;
   }
 
-  get values(): ReadonlyMap<Key, Value> {
+  get values(): ReadonlyMap<string, Value> {
     return this.#values;
   }
 
   /** @param untilMs 0 for this pass only. */
-  set(object: ObjectKey, key: Key, value: Value, untilMs: number): void {
+  set({ object, key, value }: Answer<Value>, untilMs: number): void {
     const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
     this.#byObject.set(object, others.concat(key));
     this.#values.set(key, value);
@@ -232,7 +221,7 @@ class Answers<Key extends string, Value> {
   }
 
   /** Makes the matching answers about an object last. */
-  keep(object: ObjectKey, matches: (key: Key, value: Value) => boolean): void {
+  keep(object: ObjectKey, matches: (key: string, value: Value) => boolean): void {
     for (const key of (this.#byObject.get(object) ?? []).slice(-PER_OBJECT_MAX)) {
       const value = this.#values.get(key);
       if (value !== undefined && matches(key, value)) this.#expiring.delete(key);
@@ -249,7 +238,7 @@ class Answers<Key extends string, Value> {
     for (const key of this.#byObject.get(object) ?? []) this.#delete(object, key);
   }
 
-  #delete(object: ObjectKey, key: Key): void {
+  #delete(object: ObjectKey, key: string): void {
     const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
     put(this.#byObject, object, others.length === 0 ? undefined : others);
     this.#values.delete(key);

@@ -4,9 +4,9 @@ import { renderReview } from "../../core/diff/markdown.ts";
 import { type Review, reviewPlan, summarizeReview } from "../../core/diff/review.ts";
 import { markdownCode } from "../../core/messages/markdown.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
-import { type ForgeComment, type OpenPullRequest } from "../../ports/preview-forge.ts";
-import { type SchedulePort } from "../../ports/schedule-port.ts";
-import { type SourcePort } from "../../ports/source-port.ts";
+import type { ForgeComment, OpenPullRequest } from "../../ports/preview-forge.ts";
+import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
@@ -78,10 +78,8 @@ export class PreviewPublisher {
   }
 
   async #run(schedule: SchedulePort, signal: AbortSignal): Promise<void> {
-    const {
-      config,
-      ports: { clock },
-    } = this.#stack.setup;
+    const { config, ports } = this.#stack.setup;
+    const { clock } = ports;
     const stop = schedule.repeat(config.schedule, () => this.refresh());
     signal.addEventListener("abort", () => this.refresh(), { once: true });
     try {

@@ -72,10 +72,8 @@ const ANSWERED: ReadonlySet<string> = new Set(["already", "git-moved", "no-manif
  * @throws {SourceError}
  */
 export async function planOffer(context: ProposalContext): Promise<PlannedOffer | undefined> {
-  const {
-    proposal,
-    source: { desired, tip },
-  } = context;
+  const { proposal } = context;
+  const { desired, tip } = context.source;
   if (desired === undefined || desired.revision !== tip) return undefined;
   const wanted = wantedOf(proposal.book);
   const { adoption, later } = await planFiles(
@@ -177,9 +175,7 @@ async function planBuilt(
     revision: desired.revision,
     isCancelled: () => !elector.isLeader,
   });
-  if (drifts.length > 0 && !elector.isLeader) {
-    throw new SourceError("lost-race", "another process now holds the stack's Lease");
-  }
+  if (drifts.length > 0) checkLeader(elector);
   if (!adoption.hadOutage) proposal.built = { desired, drifts, adoption };
   return adoption;
 }
@@ -235,9 +231,10 @@ function wantedOf(book: OfferBook): readonly Offer[] {
 }
 
 function wantedText(offers: readonly Offer[]): string {
-  return offers.map(textOf).join("\n");
+  return offers.map(({ drift, state }) => `${state} ${identityOf(drift)}`).join("\n");
 }
 
-function textOf({ drift, state }: Offer): string {
-  return `${state} ${identityOf(drift)}`;
+/** @throws {SourceError} */
+export function checkLeader({ isLeader }: ProposalContext["elector"]): void {
+  if (!isLeader) throw new SourceError("lost-race", "another process now holds the stack's Lease");
 }

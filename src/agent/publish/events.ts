@@ -13,8 +13,8 @@ import { explainEdit, explainFight } from "../../core/messages/drift.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/messages/outcomes.ts";
 import { uidOf } from "../../core/object/live-object.ts";
-import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
-import type { PassSummary } from "../../core/status/summary.ts";
+import type { ObjectPlan } from "../../core/plan/model/plan.ts";
+import type { PassRecord, PassSummary } from "../../core/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
@@ -36,11 +36,7 @@ export async function recordEvents(
     previous,
     drift,
     positions,
-  }: Pick<PassSummary, "positions"> & {
-    readonly plan: Plan;
-    readonly previous: StackStatus;
-    readonly drift: readonly DriftStatus[];
-  },
+  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassRecord, "plan" | "previous">,
 ): Promise<void> {
   if (status === previous && drift.length === 0) return;
   const drifts = groupBy(drift, (each) => each.id);
@@ -115,12 +111,12 @@ function findFreshRestarts(
 
 function newsOf(seen: Seen, name: Naming): readonly News[] {
   const { id } = seen.object;
-  const { drift } = seen;
+
   return [
     heldNews(seen, name),
     stallNews(seen),
     skipNews(seen),
-    driftNews(drift),
+    driftNews(seen),
     fightNews(seen),
     restartNews(seen),
     slowedNews(seen),
@@ -157,7 +153,7 @@ function skipNews({ object, before }: Seen): readonly Note[] {
 }
 
 /** Paths and managers only: values are for the report. */
-function driftNews(drift: readonly DriftStatus[]): readonly Note[] {
+function driftNews({ drift }: Seen): readonly Note[] {
   const own = drift.filter((each) => each.action === "reverted");
   if (own.length === 0) return [];
   const parts = own.slice(0, PATHS_MAX).map(explainEdit);

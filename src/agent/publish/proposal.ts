@@ -14,6 +14,7 @@ import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
 import {
+  checkLeader,
   offerBaseOf,
   type PlannedOffer,
   type Proposal,
@@ -180,9 +181,7 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
  * that a person's close is one and ours is none.
  */
 async function keepOffers(context: ProposalContext): Promise<void> {
-  if (!context.elector.isLeader) {
-    throw new SourceError("lost-race", "another process now holds the stack's Lease");
-  }
+  checkLeader(context.elector);
   await context.state.write(() => ({ offers: renderOffers(context.proposal) }));
 }
 

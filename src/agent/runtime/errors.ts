@@ -1,6 +1,8 @@
 import { withMissingRule } from "../../core/access/denial.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import type { Sighting } from "../../core/object/sighting.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
@@ -58,4 +60,25 @@ export async function orWarning<Result>(
     log.warn(error.message, { stack, code: error.code });
     return undefined;
   }
+}
+
+/** Attempts at one write while other clients keep updating the object. */
+export const CONFLICTS_MAX = 5;
+
+/** Repeats a read and its guarded write after a conflict. @throws {ClusterError} */
+export async function retryConflicts<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await attempt();
+    } catch (error) {
+      const isRace = error instanceof ClusterError && error.code === "conflict";
+      if (!isRace || tries === CONFLICTS_MAX) throw error;
+    }
+  }
+}
+
+/** The object that a read found. Unreadable is never absent. @throws {ClusterError} */
+export function liveOrThrow(seen: Sighting, prefix = ""): JsonObject | undefined {
+  if (seen.kind === "unreadable") throw new ClusterError("forbidden", prefix + seen.reason);
+  return seen.kind === "present" ? seen.object : undefined;
 }

@@ -13,7 +13,7 @@ import type {
   ScopeOf,
   WrittenManifest,
 } from "../../core/manifest/manifest.ts";
-import { kindKey, objectKey, parseKind } from "../../core/object/object-id.ts";
+import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
@@ -55,10 +55,7 @@ export type CheckOut =
       readonly retryAtMs?: number | undefined;
     };
 
-export interface GroupKind {
-  readonly group: string;
-  readonly kind: string;
-}
+export type GroupKind = Pick<ObjectId, "group" | "kind">;
 
 /**
  * Reads what Git says at one commit: tree → files → manifests → graph. Blobs that were parsed before are not read again.

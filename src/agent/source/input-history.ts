@@ -9,8 +9,7 @@ import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/render/settings.ts";
-import type { ClusterPort } from "../../ports/cluster-port.ts";
-import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 
 /** Everything besides the commit that a render depends on. */
@@ -53,27 +52,18 @@ export function isInputsSecret(secret: JsonObject): boolean {
   return labelOf(secret, LABEL) !== undefined;
 }
 
-export interface HistorySetup {
-  readonly config: { readonly name: string };
-  readonly parent: ObjectId;
-  readonly earlierParents: readonly ObjectId[];
-  readonly ports: {
-    readonly cluster: ClusterPort;
-    readonly ownCluster: ClusterPort;
-    readonly contentKeys: ContentKeysPort;
-  };
-}
+export type InputsSetup = Pick<StackSetup, "config" | "parent" | "earlierParents" | "ports">;
 
 /** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
 export class InputHistory {
-  readonly #setup: HistorySetup;
+  readonly #setup: InputsSetup;
   #entries: readonly Inputs[] = [];
   /** In base64. A new key is stored before the first write. */
   #key: string | undefined;
   #secret: JsonObject | undefined;
   #unusable: ClusterError | undefined;
 
-  constructor(setup: HistorySetup) {
+  constructor(setup: InputsSetup) {
     this.#setup = setup;
   }
 
@@ -137,11 +127,8 @@ export class InputHistory {
   }
 
   async #write(data: JsonObject): Promise<void> {
-    const {
-      config,
-      parent,
-      ports: { ownCluster: cluster },
-    } = this.#setup;
+    const { config, parent, ports } = this.#setup;
+    const cluster = ports.ownCluster;
     const ref = { id: inputsSecretId(parent), apiVersion: "v1" };
     const metadata = {
       name: ref.id.name,

@@ -1,17 +1,14 @@
-import type { Digest } from "../../core/base/digest.ts";
 import { ClusterError } from "../../core/base/errors.ts";
 import { memoizeScan } from "../../core/base/memoize.ts";
 import type { Parsed } from "../../core/base/problem.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
 import { isSensitive } from "../../core/inputs/render-digest.ts";
 import { SecretValues } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import type { Capabilities } from "../../core/render/rendered-file.ts";
-import type { LogPort } from "../../ports/log-port.ts";
 import type { CheckOutOptions } from "./checkout.ts";
-import { type HistorySetup, InputHistory, type Inputs } from "./input-history.ts";
+import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
 import { VariableSources } from "./variable-sources.ts";
 
 /** Secret values that stay masked; the oldest are forgotten first. */
@@ -22,11 +19,6 @@ export type InputOptions = Pick<
   CheckOutOptions,
   "helm" | "capabilities" | "variables" | "digests" | "onSecrets"
 >;
-
-type Setup = HistorySetup & {
-  readonly config: StackConfig;
-  readonly ports: { readonly digest: Digest; readonly log: LogPort };
-};
 
 interface Active {
   readonly options: InputOptions;
@@ -39,7 +31,7 @@ interface Active {
 
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
 export class StackInputs {
-  readonly #setup: Setup;
+  readonly #setup: InputsSetup;
   readonly #sources: VariableSources;
   readonly #history: InputHistory;
   /** Replaced whenever an input changes. */
@@ -52,7 +44,7 @@ export class StackInputs {
   #secrets: ReadonlySet<string> = new Set();
   #secretValues = new SecretValues([]);
 
-  constructor(setup: Setup, onChange: () => void) {
+  constructor(setup: InputsSetup, onChange: () => void) {
     this.#setup = setup;
     this.#sources = new VariableSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup);

@@ -21,14 +21,23 @@ import {
 import { readStatus } from "../../core/inventory/status-text.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
-import { type ObjectRef, objectKey, parseKind } from "../../core/object/object-id.ts";
+import {
+  type ObjectId,
+  type ObjectRef,
+  objectKey,
+  parseKind,
+} from "../../core/object/object-id.ts";
 import { guardBody } from "../../core/plan/desired/request-body.ts";
 import type { ClusterPort, FollowingState } from "../../ports/cluster-port.ts";
+import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** Attempts at one write while other clients keep updating the ConfigMap. */
-const CONFLICTS_MAX = 5;
+interface WriteAhead {
+  readonly revision: string;
+  readonly scope: ApplySetScope | undefined;
+  readonly hooks?: string | undefined;
+}
 
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
 export class StateStore {
@@ -125,15 +134,7 @@ export class StateStore {
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
-    {
-      revision,
-      scope,
-      hooks,
-    }: {
-      readonly revision: string;
-      readonly scope: ApplySetScope | undefined;
-      readonly hooks?: string | undefined;
-    },
+    { revision, scope, hooks }: WriteAhead,
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
@@ -213,29 +214,22 @@ export class StateStore {
   }
 
   async #fetch(): Promise<SeenParent> {
-    const seen = await this.#setup.ports.ownCluster.read(this.ref);
-    const name = objectKey(this.ref.id);
-    if (seen.kind === "unreadable") {
-      throw new ClusterError(
-        "forbidden",
-        `${name}: cannot read the state ConfigMap: ${seen.reason}`,
-      );
-    }
-    const hasVanished = this.#exists && seen.kind !== "present";
-    this.#exists = seen.kind === "present";
+    const live = await readStateObject(this.#setup.ports.ownCluster, this.ref.id);
+    const hasVanished = this.#exists && live === undefined;
+    this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
-    if (seen.kind !== "present") return { live: undefined, content: await this.#rebuild() };
-    if (isForeignParent(seen.object, this.#setup.rules.applySetId)) {
+    if (live === undefined) return { live, content: await this.#rebuild() };
+    if (isForeignParent(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(
         "not-ours",
-        `${name}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
+        `${objectKey(this.ref.id)}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
       );
     }
-    const content = readParent(seen.object);
+    const content = readParent(live);
     // The stack may have run under its new name before `renamedFrom` was set.
     const earlier = this.#hasEarlierNames ? await this.#readEarlier() : [];
     const scope = earlier.map((each) => readParent(each).scope).reduce(uniteScopes, content.scope);
-    return { live: seen.object, content: { ...content, scope } };
+    return { live, content: { ...content, scope } };
   }
 
   /** Without a ConfigMap, the cluster is searched for kinds that have members. */
@@ -259,6 +253,15 @@ export class StateStore {
       each.kind === "present" && isParentOf(each.object, rules.earlierSets) ? [each.object] : [],
     );
   }
+}
+
+/** A fresh read of any stack's state ConfigMap. @throws {ClusterError} */
+export async function readStateObject(
+  cluster: ClusterPort,
+  id: ObjectId,
+): Promise<JsonObject | undefined> {
+  const prefix = `${objectKey(id)}: cannot read the state ConfigMap: `;
+  return liveOrThrow(await cluster.read({ id, apiVersion: "v1" }), prefix);
 }
 
 /** @throws {ClusterError} */

@@ -3,8 +3,8 @@ import { utf8Size } from "../base/encoding.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { JobEnd } from "../object/job-end.ts";
 import { type JsonObject, textAt } from "../object/json.ts";
-import { annotationOf } from "../object/live-object.ts";
-import type { ObjectId } from "../object/object-id.ts";
+import { annotationOf, labelOf } from "../object/live-object.ts";
+import type { ObjectId, ObjectRef } from "../object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
 import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./status-text.ts";
@@ -64,6 +64,12 @@ const STACK_LABEL = "lockstep.dev/parent-of";
 export function parentId(stack: string, agentNamespace: string): ObjectId {
   const name = stackObjectName(stack);
   return { group: "", kind: "ConfigMap", namespace: agentNamespace, name };
+}
+
+/** The Lease of a stack has the name and namespace of its parent. */
+export function leaseRef(parent: ObjectId): ObjectRef {
+  const group = "coordination.k8s.io";
+  return { id: { ...parent, group, kind: "Lease" }, apiVersion: `${group}/v1` };
 }
 
 /** The parent as an apply configuration. */
@@ -143,19 +149,19 @@ export function readParent(live: JsonObject): StackParent {
 
 /** Whether the object is the parent of another tool's set, or of another set: then it is not ours to write. */
 export function isForeignParent(live: JsonObject, applySetId: string): boolean {
-  const tooling = annotationOf(live, APPLY_SET_KEYS.tooling);
-  const id = textAt(live, "metadata", "labels", APPLY_SET_KEYS.id);
-  return (
-    (tooling !== undefined && tooling.split("/")[0] !== "lockstep") ||
-    (id !== undefined && id !== applySetId)
-  );
+  const id = labelOf(live, APPLY_SET_KEYS.id) ?? applySetId;
+  return (toolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
 }
 
 /** Whether it certainly is the parent of one of these sets, written by us. */
 export function isParentOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
-  const tooling = annotationOf(live, APPLY_SET_KEYS.tooling);
-  const id = textAt(live, "metadata", "labels", APPLY_SET_KEYS.id);
-  return tooling?.split("/")[0] === "lockstep" && id !== undefined && applySetIds.has(id);
+  const id = labelOf(live, APPLY_SET_KEYS.id);
+  return toolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
+}
+
+/** The tool that manages an ApplySet, without its version. */
+export function toolOf(parent: JsonObject): string | undefined {
+  return annotationOf(parent, APPLY_SET_KEYS.tooling)?.split("/")[0];
 }
 
 function splitList(text: string | undefined): readonly string[] {

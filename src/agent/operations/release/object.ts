@@ -7,9 +7,7 @@ import { type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
 import { planLetGo } from "../../../core/ownership/release.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-
-/** How often one object is tried again after somebody else wrote it. */
-const CONFLICTS_MAX = 5;
+import { CONFLICTS_MAX, liveOrThrow } from "../../runtime/errors.ts";
 
 interface LetGoOptions {
   readonly cluster: ClusterPort;
@@ -27,30 +25,24 @@ interface LetGoOptions {
  */
 export async function letGo(ref: ObjectRef, options: LetGoOptions): Promise<ReleasedObject> {
   const id = objectKey(ref.id);
-  let refused: ClusterError | undefined;
-  for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
+  for (let tries = 1; ; tries += 1) {
     try {
       return { id, ...(await letGoOnce(ref, options)) };
     } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      refused = error;
-      if (!mayBeOver(error)) break;
+      if (!mayBeOver(error) || tries === CONFLICTS_MAX) return refusedRelease(id, error);
     }
   }
-  const message = refused === undefined ? "" : explainRefusedRelease(refused);
-  return { id, outcome: "refused", message };
 }
 
 type Outcome = Omit<ReleasedObject, "id">;
 
 async function letGoOnce(ref: ObjectRef, options: LetGoOptions): Promise<Outcome> {
   const { cluster, clock, managers, isDryRun } = options;
-  const seen = await cluster.read(ref);
-  if (seen.kind === "unreadable") throw new ClusterError("forbidden", seen.reason);
-  if (seen.kind !== "present") return { outcome: "gone", message: "not found in the cluster" };
+  const live = liveOrThrow(await cluster.read(ref));
+  if (live === undefined) return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
-  if (!options.isOurs(seen.object)) return { outcome: "not-ours", message: ownerOf(seen.object) };
-  const patch = planLetGo({ live: seen.object, managers, time });
+  if (!options.isOurs(live)) return { outcome: "not-ours", message: ownerOf(live) };
+  const patch = planLetGo({ live, managers, time });
   if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
   const after = await cluster.patchOwnership({ ref, patch });
@@ -74,12 +66,18 @@ function ownerOf(live: JsonObject): string {
 }
 
 /** A label that somebody else took off meanwhile does not fit the patch, and the server says that before it compares. */
-function mayBeOver({ code }: ClusterError): boolean {
-  return code === "conflict" || code === "invalid";
+function mayBeOver(error: unknown): boolean {
+  return error instanceof ClusterError && (error.code === "conflict" || error.code === "invalid");
+}
+
+/** An API error as the outcome for an object. Any other error is thrown again. */
+export function refusedRelease(id: string, error: unknown): ReleasedObject {
+  if (!(error instanceof ClusterError)) throw error;
+  return { id, outcome: "refused", message: explainRefusedRelease(error) };
 }
 
 /** Why something was not let go, and what a person can do. */
-export function explainRefusedRelease({ code, message, retry }: ClusterError): string {
+function explainRefusedRelease({ code, message, retry }: ClusterError): string {
   const help = HELP.get(code) ?? (retry === "after-wait" ? "try again later" : undefined);
   return help === undefined ? message : `${message}; ${help}`;
 }

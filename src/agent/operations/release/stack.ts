@@ -1,5 +1,4 @@
 import { CONTROL_KEYS } from "../../../core/base/control-keys.ts";
-import { ClusterError } from "../../../core/base/errors.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { ANY_KIND } from "../../../core/inventory/apply-set.ts";
 import { readParent } from "../../../core/inventory/stack-parent.ts";
@@ -7,7 +6,7 @@ import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import { type ObjectRef, parseKind } from "../../../core/object/object-id.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
-import { explainRefusedRelease, letGo } from "./object.ts";
+import { letGo, refusedRelease } from "./object.ts";
 import { forgetStack, type LeavingStack, readParents } from "./state.ts";
 
 /** What became of a stack that was let go. */
@@ -72,8 +71,7 @@ async function findMembers(stack: LeavingStack): Promise<Members> {
     try {
       refs.push(...(await listMembers(stack.ports.cluster, stack, kind)));
     } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      unlisted.push({ id: kind, outcome: "refused", message: explainRefusedRelease(error) });
+      unlisted.push(refusedRelease(kind, error));
     }
   }
   return { refs, unlisted };

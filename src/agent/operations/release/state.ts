@@ -1,21 +1,20 @@
 import { ClusterError } from "../../../core/base/errors.ts";
-import { stackObjectName } from "../../../core/base/stack-object-name.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import {
   isForeignParent,
   isParentOf,
+  leaseRef,
   parentId,
   readParent,
 } from "../../../core/inventory/stack-parent.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../core/object/object-id.ts";
-import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
-import type { ScopedCluster } from "../../access/scoped-cluster.ts";
+import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
+import type { StackPorts } from "../../runtime/setup.ts";
 import { inputsSecretId, isInputsSecret } from "../../source/input-history.ts";
-import { explainRefusedRelease } from "./object.ts";
+import { refusedRelease } from "./object.ts";
 
 /** A stack of which something is let go; it need not be in the configuration any more. */
 export interface LeavingStack {
@@ -27,14 +26,9 @@ export interface LeavingStack {
   readonly earlierNames: readonly string[];
   readonly manager: string;
   readonly renamedFrom: readonly string[];
-  readonly ports: LetGoPorts;
-}
-
-interface LetGoPorts {
-  readonly cluster: ScopedCluster;
-  readonly ownCluster: ClusterPort;
-  readonly lease: LeasePort;
-  readonly clock: ClockPort;
+  readonly ports: Pick<StackPorts, "cluster" | "ownCluster" | "clock"> & {
+    readonly lease: LeasePort;
+  };
 }
 
 interface SeenParents {
@@ -54,9 +48,7 @@ export async function readParents(stack: LeavingStack): Promise<SeenParents> {
       const live = await readEarlierParent(stack, id);
       if (live !== undefined) parents.push(live);
     } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      const message = explainRefusedRelease(error);
-      unseen.push({ id: objectKey(id), outcome: "refused", message });
+      unseen.push(refusedRelease(objectKey(id), error));
     }
   }
   return { parents, unseen };
@@ -90,11 +82,7 @@ async function readConfigMap(
   { ports }: LeavingStack,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const seen = await ports.ownCluster.read({ id, apiVersion: "v1" });
-  if (seen.kind === "unreadable") {
-    throw new ClusterError("forbidden", `${objectKey(id)}: ${seen.reason}`);
-  }
-  return seen.kind === "present" ? seen.object : undefined;
+  return liveOrThrow(await ports.ownCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
 }
 
 /** What the holder of the stack last wrote, as text; empty when there is none. @throws {ClusterError} */
@@ -102,9 +90,6 @@ export async function readParentStatus(stack: LeavingStack): Promise<string> {
   const live = await readOwnParent(stack);
   return live === undefined ? "" : readParent(live).status;
 }
-
-/** How often one parent is tried again after somebody else wrote it. */
-const CONFLICTS_MAX = 5;
 
 /**
  * Deletes what a stack without members leaves in the agent's namespace: its parents, and then its Leases, those that a running
@@ -118,12 +103,7 @@ export async function forgetStack(stack: LeavingStack): Promise<readonly Release
     try {
       await remove();
     } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      refused.push({
-        id: objectKey(id),
-        outcome: "refused",
-        message: explainRefusedRelease(error),
-      });
+      refused.push(refusedRelease(objectKey(id), error));
     }
   }
   return refused;
@@ -136,25 +116,22 @@ interface Removal {
 
 /** In this order: what is left when it is broken off says that something is left. */
 function removals(stack: LeavingStack): readonly Removal[] {
-  const { parent, name, earlierNames, ports } = stack;
-  const earlier = earlierParents(stack).map((id) => ({
-    id,
-    remove: async () => deleteParent(stack, id, async () => readEarlierParent(stack, id)),
-  }));
-  const own = {
-    id: parent,
-    remove: async () => deleteParent(stack, parent, async () => readOwnParent(stack)),
-  };
-  const leases = [...earlierNames, name].map((each) => {
-    const id = leaseId(parent.namespace, each);
-    return { id, remove: async () => ports.lease.remove(id.name) };
-  });
-  const inputs = [...earlierParents(stack), parent].map(inputsSecretId).map((id) => ({
-    id,
-    remove: async () => deleteParent(stack, id, async () => readInputsSecret(stack, id)),
-  }));
-  return [...inputs, ...earlier, own, ...leases];
+  const { parent, ports } = stack;
+  const earlier = earlierParents(stack);
+  function guarded(id: ObjectId, read: Reader): Removal {
+    return { id, remove: async () => deleteParent(stack, id, read) };
+  }
+  return [
+    ...[...earlier, parent].map((id) => guarded(inputsSecretId(id), readInputsSecret)),
+    ...earlier.map((id) => guarded(id, readEarlierParent)),
+    guarded(parent, readOwnParent),
+    ...[...earlier, parent]
+      .map(leaseRef)
+      .map(({ id }) => ({ id, remove: async () => ports.lease.remove(id.name) })),
+  ];
 }
+
+type Reader = (stack: LeavingStack, id: ObjectId) => Promise<JsonObject | undefined>;
 
 /** A stack of plain manifests has none, and needs no permission to read it. */
 async function readInputsSecret(
@@ -168,26 +145,11 @@ async function readInputsSecret(
 }
 
 /** Exactly the version that was read, which is ours. @throws {ClusterError} */
-async function deleteParent(
-  { ports }: LeavingStack,
-  id: ObjectId,
-  read: () => Promise<JsonObject | undefined>,
-): Promise<void> {
-  for (let tries = 1; ; tries += 1) {
-    const live = await read();
+async function deleteParent(stack: LeavingStack, id: ObjectId, read: Reader): Promise<void> {
+  await retryConflicts(async () => {
+    const live = await read(stack, id);
     if (live === undefined) return;
     const guard = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
-    try {
-      await ports.ownCluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
-      return;
-    } catch (error) {
-      const isRace = error instanceof ClusterError && error.code === "conflict";
-      if (!isRace || tries === CONFLICTS_MAX) throw error;
-    }
-  }
-}
-
-function leaseId(namespace: string, stack: string): ObjectId {
-  const name = stackObjectName(stack);
-  return { group: "coordination.k8s.io", kind: "Lease", namespace, name };
+    await stack.ports.ownCluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
+  });
 }
