@@ -9,7 +9,7 @@ import {
   readEntriesOf,
   readManagerEntries,
 } from "../ownership/fields/manager-entry.ts";
-import type { FieldPath } from "../ownership/fields/path.ts";
+import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 
 export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
 
@@ -39,7 +39,7 @@ const ownsLabel = memoize((live: JsonObject, manager: string, renamedFrom: reado
 });
 
 export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
-  return ["metadata", field, key].map((name) => ({ kind: "field", name }));
+  return fieldPath(["metadata", field, key]);
 }
 
 /** The entries of `managedFields` that own a path. */

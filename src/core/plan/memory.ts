@@ -6,7 +6,7 @@ import type { Edge } from "../graph/model/edge.ts";
 import { appliedDigestOf } from "../inputs/render-digest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
-import { type ObjectKey, objectKey } from "../object/object-id.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
 import { noteRestart, paceRules } from "../restart/rate-limit.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
@@ -78,7 +78,7 @@ function learnDelete(
   const outcome = outcomes.get(key);
   if (outcome?.kind === "refused") {
     const refused = { intentHash: DELETE_HASH, refusal: outcome.refusal };
-    return [[key, { ...withLasting(before), ...backOff({ ref }, refused, look) }]];
+    return [[key, { ...withLasting(before), ...backOff(ref, refused, look) }]];
   }
   const isWaiting = step === undefined || outcome?.kind === "skipped";
   if (before === undefined) return [];
@@ -150,11 +150,11 @@ function learnResult(plan: ObjectPlan, outcome: Outcome | undefined, look: Look)
   const after = learnStep(plan, outcome, look);
   // A refused change leaves room for a revert in the same pass: what that one taught is kept, too.
   const preflighted = freshPreflightRefusal(plan, look);
-  if (preflighted !== undefined) return { ...after, ...backOff(plan, preflighted, look) };
+  if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, look) };
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return after;
   const { intentHash } = plan.step;
-  return { ...learned, ...backOff(plan, { intentHash, refusal: outcome.refusal }, look) };
+  return { ...learned, ...backOff(plan.ref, { intentHash, refusal: outcome.refusal }, look) };
 }
 
 function learnStep(
@@ -202,11 +202,11 @@ function freshPreflightRefusal(
 }
 
 function backOff(
-  plan: Pick<ObjectPlan, "ref">,
+  { id }: ObjectRef,
   { intentHash, refusal }: Refused,
   look: Look,
 ): Pick<ObjectMemory, "refused"> {
-  const before = look.memory.get(objectKey(plan.ref.id))?.refused;
+  const before = look.memory.get(objectKey(id))?.refused;
   // A quota or a webhook's cache can lag behind the delete, so the next attempt comes soon.
   if (before !== undefined && isOrphanGone(before, look)) {
     return {

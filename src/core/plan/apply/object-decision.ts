@@ -7,13 +7,17 @@ import { decideFights } from "../drift/fights.ts";
 import { findReverted, isRevertAsked, planRevert, scopeOf } from "../drift/revert.ts";
 import { decideGates, findOverrides, type GateDecision } from "../gates/gates.ts";
 import { isOrphanGone, type WriteRefusal } from "../model/look.ts";
-import type { ObjectPlan } from "../model/plan.ts";
-import { isOfNoChange } from "../model/plan.ts";
+import { isOfNoChange, type ObjectPlan } from "../model/plan.ts";
 import { areSourcesFresh } from "../restart/sources.ts";
 import { answerRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
-import { decidePreflight, isKnownImmutable, type PreflightDecision } from "./preflight.ts";
+import {
+  decidePreflight,
+  isKnownImmutable,
+  type PreflightDecision,
+  type PreflightQuestion,
+} from "./preflight.ts";
 import { explainImmutable, explainKept, mayRecreate, probeRecreation } from "./recreate.ts";
 import { planRelease, planStep } from "./step.ts";
 import { findStop } from "./stop.ts";
@@ -109,10 +113,7 @@ function isSettled(decision: Decision): boolean {
   return decision.isAsking || decision.step !== undefined;
 }
 
-interface WriteQuestion {
-  readonly item: ObjectCase;
-  readonly write: IntendedWrite;
-  readonly drift: DriftDecision;
+interface WriteQuestion extends Pick<PreflightQuestion, "item" | "write" | "drift"> {
   /** What was decided on the write that was tried before. */
   readonly before: Decision;
 }

@@ -20,7 +20,7 @@ import {
   unionSets,
 } from "../../ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
-import { type FieldPath, formatPath } from "../../ownership/fields/path.ts";
+import { type FieldPath, fieldPath, formatPath } from "../../ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../../ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../ownership/rules/field-managers.ts";
@@ -204,18 +204,18 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
     "spec",
   ];
   // The server copies the deprecated alias back into an empty serviceAccountName.
-  const dropsAccount = hasPath(removed, pathOf(...podSpec, "serviceAccountName"));
+  const dropsAccount = hasPath(removed, fieldPath([...podSpec, "serviceAccountName"]));
   const candidates = [
     ...findStrategyDefaults(desired),
     ...findVolumeDefaults(desired, podSpec),
-    ...(dropsAccount ? [pathOf(...podSpec, "serviceAccount")] : []),
+    ...(dropsAccount ? [fieldPath([...podSpec, "serviceAccount"])] : []),
   ];
   return fieldSetOf(
     candidates.flatMap((path) => {
       const [have, want] = [resolvePath(live, path), resolvePath(desired, path)];
       if (have.kind === "missing" || (want.kind !== "missing" && want.value !== null)) return [];
       const members = isJsonObject(have.value) ? Object.keys(have.value) : [];
-      return [path, ...members.map((name) => [...path, ...pathOf(name)])];
+      return [path, ...members.map((name) => [...path, ...fieldPath([name])])];
     }),
   );
 }
@@ -223,7 +223,7 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
 function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
   const strategy = STRATEGIES.get(kindKey(idOf(desired)));
   return strategy !== undefined && textAt(desired, "spec", strategy.field, "type") === strategy.type
-    ? [pathOf("spec", strategy.field, "rollingUpdate")]
+    ? [fieldPath(["spec", strategy.field, "rollingUpdate"])]
     : [];
 }
 
@@ -233,12 +233,8 @@ function findVolumeDefaults(desired: JsonObject, podSpec: readonly string[]): re
     .filter(isJsonObject)
     .filter((volume) => Object.values(volume).some(isJsonObject))
     .map(({ name = "" }) => [
-      ...pathOf(...podSpec, "volumes"),
+      ...fieldPath([...podSpec, "volumes"]),
       { kind: "key", keys: new Map([["name", name]]) },
-      ...pathOf("emptyDir"),
+      ...fieldPath(["emptyDir"]),
     ]);
-}
-
-function pathOf(...names: readonly string[]): FieldPath {
-  return names.map((name) => ({ kind: "field", name }));
 }

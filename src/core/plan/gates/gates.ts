@@ -80,8 +80,7 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
   const seen = [
     ...stacks,
     ...findings.flatMap((each) => each.blockers),
-    ...findRollLimit(item, world, write),
-    ...findUnreadSources(item, world, write),
+    ...findRestartBlockers(item, world, write),
   ];
   const isStaleNow =
     seen.length === 0 &&
@@ -112,6 +111,12 @@ function findDependentEdges(
     write.self.sighting !== "absent" && declaredVersion(write.body, paths) !== undefined;
   const mayLower = hasVersion || mayBeLower(write, paths) || lowersFloor(write, paths);
   return mayLower ? findLockstepInto(world, key) : findGitLockstepInto(world, key);
+}
+
+/** What holds a write that only restarts the pods. */
+function findRestartBlockers(item: ObjectCase, world: World, { kind }: GatedWrite): Blocker[] {
+  if (kind === "revert" || !item.restart.isDue || !item.restart.isAlone) return [];
+  return [...findRollLimit(item, world), ...findUnreadSources(item, world)];
 }
 
 /** What is made anew gets the contents as well as what Git changes; a revert leaves them alone. */

@@ -27,9 +27,11 @@ import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalReading } from "../../rollout/versions/external.ts";
+import type { ModeRules } from "./mode.ts";
+import type { SkipRules } from "./skip.ts";
 
 /** Who we are and how this stack is to be treated. The same for every pass until the config changes. */
-export interface StackRules extends OwnershipRules {
+export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly name: string;
   /** Value of the part-of label: the id of the stack's ApplySet. */
   readonly applySetId: string;
@@ -38,12 +40,7 @@ export interface StackRules extends OwnershipRules {
   /** Our field manager, and its earlier names. */
   readonly manager: string;
   readonly renamedFrom: readonly string[];
-  readonly mode: Mode;
-  /** Of single kinds, by kind key. */
-  readonly modes: ReadonlyMap<string, Mode>;
-  /** Whether a label on a live object keeps us from writing it, and the keys of such labels beside our own. */
-  readonly allowSkip: boolean;
-  readonly skipLabels: readonly string[];
+
   readonly isPreflighted: boolean;
   /** The pull request offers RBAC and admission webhooks, too. */
   readonly offersRights: boolean;

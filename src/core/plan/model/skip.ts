@@ -27,6 +27,7 @@ export interface SkipFinding {
 }
 
 export interface SkipRules {
+  /** Whether a label on a live object keeps us from writing it. */
   readonly allowSkip: boolean;
   /** Keys of further labels that mean the same. */
   readonly skipLabels: readonly string[];

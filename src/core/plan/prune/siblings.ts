@@ -12,6 +12,7 @@ import type { RolloutReading } from "../../rollout/reading.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
 import { ask, type World } from "../context/world.ts";
 import { type Hearing, isOfSibling, type Look, type Sibling } from "../model/look.ts";
+import type { OrphanPlan } from "../model/plan.ts";
 import type { Orphan } from "./dependents.ts";
 
 /** A live object of another stack that uses an orphan, or may do so. */
@@ -106,13 +107,8 @@ function graphObject(object: JsonObject): GraphObject {
 /** How long the repositories of other stacks are left alone when one of them cannot be known, in milliseconds. */
 const UNKNOWN_MS = 30_000;
 
-/** Why an orphan that is free to go otherwise may be another stack's by now. */
-interface Unheard {
-  readonly reason: string;
-  /** The stack of which nobody knows what it has. */
-  readonly behind: readonly string[];
-  readonly lookAgainAtMs: number | undefined;
-}
+/** Why an orphan that is free to go otherwise may be another stack's by now. `behind` is the stack of which nobody knows what it has. */
+type Unheard = Pick<OrphanPlan, "reason" | "behind" | "lookAgainAtMs">;
 
 /**
  * Whether the other stacks may have the orphan by now; `undefined`: they were asked for this very decision and do not. One commit

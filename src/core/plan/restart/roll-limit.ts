@@ -8,7 +8,6 @@ import { findSources } from "../../restart/sources.ts";
 import { restsByStrategy } from "../../rollout/health/update-strategy.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { restsAsItIs, type World } from "../context/world.ts";
-import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { phaseOfRollout } from "../result/phase.ts";
@@ -21,12 +20,7 @@ const ORIGIN = "limit:secrets.rollAtOnce";
  * not come up with a content hold up the others that are to get it, too. One that is not rolled out itself waits for nobody: the new
  * content may be what it needs, and no more of them roll than before.
  */
-export function findRollLimit(
-  item: ObjectCase,
-  world: World,
-  { kind }: Pick<IntendedWrite, "kind">,
-): readonly Blocker[] {
-  if (kind === "revert" || !item.restart.isDue || !item.restart.isAlone) return [];
+export function findRollLimit(item: ObjectCase, world: World): readonly Blocker[] {
   if (!restsAsItIs(item.manifest.id, world)) return [];
   const { rollAtOnce } = world.look.rules.restarts;
   const restarting = world.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));

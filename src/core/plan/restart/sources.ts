@@ -8,7 +8,6 @@ import { listKey, type SourceReading, sourceId } from "../../restart/source-view
 import type { UsedSource } from "../../restart/sources.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { ask, type World } from "../context/world.ts";
-import type { IntendedWrite } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { preflightKey } from "../model/look.ts";
 import { isBeside, type WriteStep } from "../model/plan.ts";
@@ -146,12 +145,7 @@ export function areSourcesFresh({ mode, restart }: ObjectCase, world: World): bo
 }
 
 /** The sources that keep a restart waiting: nobody can say what they hold now. What Git changes does not wait for that. */
-export function findUnreadSources(
-  { restart }: ObjectCase,
-  { look }: World,
-  { kind }: Pick<IntendedWrite, "kind">,
-): readonly Blocker[] {
-  if (kind === "revert" || !restart.isDue || !restart.isAlone) return [];
+export function findUnreadSources({ restart }: ObjectCase, { look }: World): readonly Blocker[] {
   return restart.live.flatMap((id): Blocker[] => {
     const read = look.sources?.read.get(objectKey(id));
     if (read?.isFresh !== true || read.sighting.kind !== "unreadable") return [];

@@ -14,15 +14,16 @@ import type { Decision } from "./decision.ts";
 
 /** That its pods are to restart because a source changed, and what that waits for. */
 export function describeRestart(
-  { mode, restart }: ObjectCase,
+  item: ObjectCase,
   decision: Decision,
-  { isSuspended = false }: Pick<Look, "isSuspended">,
+  look: Look,
 ): readonly Condition[] {
+  const { mode, restart } = item;
   const names = restart.changed.length > 0 ? restart.changed : restart.foreseen;
   if (names.length === 0) return [];
   const why = `${listNames(names)} changed`;
-  const isLeft = isSuspended && mode.mode === "enforce";
-  const when = isLeft ? LEFT_BY_SUSPENSION : explainTime({ mode, restart }, decision);
+  const isLeft = look.isSuspended === true && mode.mode === "enforce";
+  const when = isLeft ? LEFT_BY_SUSPENSION : explainTime(item, decision);
   const message = `${when}: ${why}`;
   return [{ type: "RestartDue", message }];
 }
@@ -38,10 +39,7 @@ function listNames(names: readonly string[]): string {
   return more > 0 ? `${shown} and ${more} more` : shown;
 }
 
-function explainTime(
-  { mode, restart }: Pick<ObjectCase, "mode" | "restart">,
-  decision: Decision,
-): string {
+function explainTime({ mode, restart }: ObjectCase, decision: Decision): string {
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
   if (decision.isSkipped) return "its pods are not restarted while it is skipped";
   if (restart.changed.length === 0) return "its pods restart after this change is applied";
@@ -65,7 +63,7 @@ interface PaceDescription {
 
 /** Whether a source restarts the workload too often: told until it was quiet for a window. */
 export function describePace(
-  { memory, restart }: Pick<ObjectCase, "memory" | "restart">,
+  { memory, restart }: ObjectCase,
   { rules, nowMs }: Look,
 ): PaceDescription {
   const at = { rules: paceRules(rules.restarts, rules.fights), nowMs };
