@@ -8,7 +8,7 @@ import { showDrift } from "./commands/drift.ts";
 import { showGraph } from "./commands/graph.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
-import { keepRunning } from "./commands/run/command.ts";
+import { keepRunning } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
 import { syncStacks } from "./commands/sync.ts";

@@ -1,12 +1,12 @@
+import { readFile } from "node:fs/promises";
 import type { LiveView } from "../agent/reconcile/live-view.ts";
 import type { Listen } from "../core/config/agent-config.ts";
+import { isLoopback } from "../core/config/values/network.ts";
 import { openFrameSeries } from "./events/frames.ts";
 import { EventHub, type HubPace } from "./events/hub.ts";
-import { isAllowedHost } from "./http/allowed-hosts.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type Answer, textAnswer } from "./http/response.ts";
 import { type Request, type Streaming, startServer } from "./http/server.ts";
-import type { PageAsset } from "./page-assets.ts";
 import { renderDocument } from "./views/document.ts";
 
 /**
@@ -115,4 +115,61 @@ function answerEvents({ query, lastEventId }: Request, hub: EventHub): Answer | 
 
 function pageAnswer(contentType: string, body: string): Answer {
   return { status: 200, contentType, body, headers: PAGE_HEADERS };
+}
+
+const WILDCARD: readonly string[] = ["0.0.0.0", "[::]"];
+
+/**
+ * Whether a Host header names this server. A page of somebody else's site can make a browser send requests here by
+ * pointing its own name at our address (DNS rebinding); the header still holds that name. An address cannot be rebound,
+ * so any is allowed where we listen on all of them. Ports are not compared: a port-forward has another one.
+ */
+export function isAllowedHost(header: string, listen: Listen): boolean {
+  const found = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);
+  const host = found?.[1]?.toLowerCase();
+  if (host === undefined) return false;
+  const own = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
+  if (isLoopback(host) || host === own.toLowerCase()) return true;
+  return WILDCARD.includes(own) && (host.startsWith("[") || /^\d{1,3}(?:\.\d{1,3}){3}$/.test(host));
+}
+
+/** A file that the page is made of. */
+interface PageAsset {
+  readonly contentType: string;
+  readonly body: string;
+}
+
+/** From here the same in `src` and in `dist`; scripts are always the compiled ones. */
+const STYLE_ROOT = new URL("../../src/web/page/", import.meta.url);
+const SCRIPT_ROOT = new URL("../../dist/", import.meta.url);
+
+/** The page's script and all that it imports, below `dist`. A test holds it to what is imported. */
+export const PAGE_SCRIPTS = [
+  "web/page/page.js",
+  "web/page/follow-events.js",
+  "web/page/filter-objects.js",
+  "web/page/keep-ages.js",
+  "web/page/patch-element.js",
+  "web/page/show-edges.js",
+  "core/base/text.js",
+] as const;
+
+/** Reads what the page is made of, by the path under which it is served. Nothing else is ever served. */
+export async function readPageAssets(): Promise<ReadonlyMap<string, PageAsset>> {
+  const assets = [
+    readAsset("/assets/page.css", new URL("page.css", STYLE_ROOT), "text/css; charset=utf-8"),
+    readAsset("/assets/icon.svg", new URL("icon.svg", STYLE_ROOT), "image/svg+xml"),
+    ...PAGE_SCRIPTS.map(async (path) =>
+      readAsset(`/assets/${path}`, new URL(path, SCRIPT_ROOT), "text/javascript; charset=utf-8"),
+    ),
+  ];
+  return new Map(await Promise.all(assets));
+}
+
+async function readAsset(
+  path: string,
+  file: URL,
+  contentType: string,
+): Promise<readonly [string, PageAsset]> {
+  return [path, { contentType, body: await readFile(file, "utf8") }];
 }

@@ -8,7 +8,7 @@ import type {
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
-import { TokenFile } from "../files/token-file.ts";
+import { TokenFile } from "../files/secrets.ts";
 import { openOfferBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
 import type { NetworkSettings } from "../http/https-agent.ts";

@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { ForgeError, SourceError } from "../../core/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
-import { TokenFile } from "../files/token-file.ts";
+import { TokenFile } from "../files/secrets.ts";
 import { gitHubHeaders } from "./github.ts";
 import { type ForgeAccess, ForgeHttp, type ForgeQuestion } from "./http.ts";
 

@@ -1,4 +1,4 @@
-import { randomUUID } from "node:crypto";
+import { createHmac, randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { type Dispatcher, request } from "undici";
 import { SourceError } from "../../core/base/errors.ts";
@@ -8,9 +8,8 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
-import { TokenFile } from "../files/token-file.ts";
+import { TokenFile } from "../files/secrets.ts";
 import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
-import { type Delivery, signatureHeader, slackBody } from "./payloads.ts";
 
 const QUEUE_LENGTH_MAX = 100;
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -146,4 +145,31 @@ function findFailure({ statusCode, headers }: Dispatcher.ResponseData): Failure 
   if (statusCode < 500 && statusCode !== 408 && statusCode !== 429) return { reason };
   const seconds = Number(headers["retry-after"]) || 0;
   return { reason, retryAfterMs: Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) };
+}
+
+/** The body of a generic webhook. Retries repeat it exactly, so a receiver can drop duplicates by `id`. */
+interface Delivery extends Notification {
+  readonly id: string;
+  /** RFC 3339. */
+  readonly time: string;
+  readonly cluster: string;
+}
+
+/**
+ * The details stand in a code block that they cannot close, so they mention nobody and carry no markup.
+ * @see https://api.slack.com/reference/surfaces/formatting#escaping
+ */
+function slackBody({ cluster, stack, summary, details }: Delivery): string {
+  const block = ["```", ...details.map((line) => line.replaceAll("`", "'")), "```"];
+  const text = [`${stack} on ${cluster}: ${summary}`, ...(details.length === 0 ? [] : block)]
+    .join("\n")
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;");
+  return JSON.stringify({ text, parse: "none", unfurl_links: false, unfurl_media: false });
+}
+
+function signatureHeader(body: string, secret: string): Record<string, string> {
+  const digest = createHmac("sha256", secret).update(body).digest("hex");
+  return { "x-lockstep-signature-256": `sha256=${digest}` };
 }

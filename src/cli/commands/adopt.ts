@@ -20,10 +20,9 @@ import { withAllStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
-import { findingLine, listErrors } from "../status/faults.ts";
-import type { Line } from "../terminal/line.ts";
-import { paintSections } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { findingLine, listErrors } from "../status/summary.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { View } from "../terminal/palette.ts";
 
 type Adopting = CommandOf<"adopt">;
 

@@ -16,11 +16,10 @@ import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems, showRefusal } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { ageText } from "../status/age.ts";
+import { ageText } from "../status/descriptions.ts";
 import { padText, widest } from "../terminal/fit.ts";
-import type { Line, Tone } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
+import type { Tone, View } from "../terminal/palette.ts";
 
 const ID = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
 

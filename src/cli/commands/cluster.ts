@@ -2,8 +2,7 @@ import { once } from "node:events";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import type { Outside } from "../context/outside.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import type { Line } from "../terminal/line.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
 import { shellText } from "../terminal/shell-quote.ts";
 
 /** Runs the embedded cluster alone until it is stopped, or says where the one is that another process runs. */

@@ -6,16 +6,15 @@ import type {
   StackConsumers,
 } from "../../core/documents/consumers.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";
+import { parseSourceId } from "../context/object-ids.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems, showRefusal } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import type { Line, Tone } from "../terminal/line.ts";
-import { paintSections } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { Tone, View } from "../terminal/palette.ts";
 
 /** `consumers <id>`: which workloads use a Secret or ConfigMap. Writes nothing. @returns the exit code. */
 export async function showConsumers(

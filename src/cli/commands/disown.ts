@@ -2,16 +2,15 @@ import { disownSource } from "../../agent/operations/disown.ts";
 import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { parseSourceId } from "../arguments/source-id.ts";
 import type { LoadedConfig } from "../context/config.ts";
+import { parseSourceId } from "../context/object-ids.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import type { Line, Tone } from "../terminal/line.ts";
-import { paintSections } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { Tone, View } from "../terminal/palette.ts";
 
 /**
  * `disown <id>`: takes from a Secret or ConfigMap the owners that Wave gave it. @returns the exit code.

@@ -13,12 +13,11 @@ import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
-import { ageText } from "../status/age.ts";
-import { listErrors } from "../status/faults.ts";
+import { ageText } from "../status/descriptions.ts";
 import { moreText } from "../status/remarks.ts";
-import type { Line } from "../terminal/line.ts";
-import { paintSections } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { listErrors } from "../status/summary.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { View } from "../terminal/palette.ts";
 
 /** `drift`: how the cluster differs from Git, in words. Writes nothing. @returns the exit code. */
 export async function showDrift(

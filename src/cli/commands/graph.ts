@@ -8,9 +8,9 @@ import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll, modeInStack } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
+import { renderJson } from "../output/document.ts";
 import { renderProblems, showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
 
 /** The modes of the objects that are not enforced. */
 function graphModes(

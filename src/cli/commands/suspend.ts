@@ -4,8 +4,8 @@ import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
+import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
 
 /** Holds the named stack still, or lets it go on: whichever agent holds it sees that at once. @throws {ClusterError} */
 export async function suspendStacks(

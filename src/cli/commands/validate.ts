@@ -9,10 +9,10 @@ import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
+import { renderJson } from "../output/document.ts";
 import { renderProblems, showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderJson } from "../output/json.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintLines } from "../terminal/line.ts";
 
 /**
  * Checks the manifests of the stacks, or of a folder in place of their repositories. Needs no cluster: what only the

@@ -1,6 +1,6 @@
 import type { Parsed } from "../../core/base/problem.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
+import { type ObjectId, objectKey, parseObjectId } from "../../core/object/object-id.ts";
 import { findResource, parseTypedId } from "../../core/object/resource-names.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
@@ -56,4 +56,16 @@ async function resolveId(
     ok: true,
     value: objectKey({ ...typed, group, kind, namespace: typed.namespace || fallback }),
   };
+}
+
+/** The id of a Secret or ConfigMap as typed. */
+export function parseSourceId(typed: string): Parsed<ObjectId> {
+  const id = parseObjectId(typed);
+  if (id !== undefined && isSource(id)) return { ok: true, value: id };
+  const expected = "Secret/[namespace/]name or ConfigMap/[namespace/]name";
+  return invalid(typed, "is not a Secret or ConfigMap ID", expected);
+}
+
+function isSource({ group, kind }: ObjectId): boolean {
+  return group === "" && (kind === "Secret" || kind === "ConfigMap");
 }

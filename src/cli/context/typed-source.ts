@@ -6,7 +6,7 @@ import { stackNameOf, withoutUnset } from "../../core/init/draft.ts";
 import type { JsonObject } from "../../core/object/json.ts";
 import type { LocatedSource, TypedSource } from "../../ports/source-locator.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintLines } from "../terminal/line.ts";
 import { type LoadedConfig, withConnection } from "./config.ts";
 import type { Outside } from "./outside.ts";
 

@@ -1,7 +1,6 @@
 import type { CommandOptions } from "../arguments/command.ts";
 import type { Outside } from "../context/outside.ts";
-import type { View } from "../terminal/view.ts";
-import { renderJson } from "./json.ts";
+import type { View } from "../terminal/palette.ts";
 
 /** Prints the result of a command: as JSON, or as the text that `render` makes of it. */
 export function showDocument<Document extends object>(
@@ -12,4 +11,24 @@ export function showDocument<Document extends object>(
 ): void {
   const view = { nowMs: outside.now(), palette: outside.palette };
   outside.stdout(output === "json" ? renderJson(document) : render(document, view));
+}
+
+/**
+ * One JSON document for stdout. Invisible and control characters are escaped: they stay in the data and never reach a
+ * terminal.
+ */
+export function renderJson(document: object): string {
+  const text = JSON.stringify(document, null, 2).replaceAll(
+    // Control characters below 0x20 are escaped already; the raw line breaks are the indentation's.
+    /[\u007F-\u009F\p{Cf}\p{Co}\u2028\u2029]/gu,
+    escapeCharacter,
+  );
+  return `${text}\n`;
+}
+
+function escapeCharacter(character: string): string {
+  return character
+    .split("")
+    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
+    .join("");
 }

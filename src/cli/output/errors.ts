@@ -3,10 +3,10 @@ import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { Outside } from "../context/outside.ts";
-import { paintLines } from "../terminal/paint.ts";
+import { paintLines } from "../terminal/line.ts";
 import type { Palette } from "../terminal/palette.ts";
+import { renderJson } from "./document.ts";
 import { EXIT_CODES } from "./exit-code.ts";
-import { renderJson } from "./json.ts";
 
 /** Prints the problems that end a command. @returns the exit code. */
 export function showProblems(

@@ -4,12 +4,10 @@ import { isOff, isSettled } from "../../core/documents/status-predicates.ts";
 import { groupByTier, type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainWatching } from "../../core/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
-import { findingLine, listFaults } from "../status/faults.ts";
-import { summarizeStack, tellOnce } from "../status/summary.ts";
+import { findingLine, listFaults, summarizeStack, tellOnce } from "../status/summary.ts";
 import { fitLine } from "../terminal/fit.ts";
-import type { Line } from "../terminal/line.ts";
-import { paintLine } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { type Line, paintLine } from "../terminal/line.ts";
+import type { View } from "../terminal/palette.ts";
 
 /** Columns of a tier's bar. */
 const BAR_COLUMNS = 20;

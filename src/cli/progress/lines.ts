@@ -20,12 +20,11 @@ import {
   describeNotes,
   driftState,
   findNew,
+  groupOrphans,
   type Wording,
 } from "../status/descriptions.ts";
-import { listFaults } from "../status/faults.ts";
-import { groupOrphans } from "../status/orphans.ts";
-import { summarizeStack, tellOnce } from "../status/summary.ts";
-import { paintLine } from "../terminal/paint.ts";
+import { listFaults, summarizeStack, tellOnce } from "../status/summary.ts";
+import { paintLine } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 
 /**

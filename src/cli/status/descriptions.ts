@@ -1,15 +1,17 @@
+import { durationText } from "../../core/base/text.ts";
 import { findDriftTime } from "../../core/documents/drift-entries.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
+  OrphanStatus,
 } from "../../core/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainAction, explainChange, explainReleases } from "../../core/messages/drift.ts";
 import type { Naming } from "../../core/messages/objects.ts";
+import { explainOrphan } from "../../core/messages/outcomes.ts";
 import { explainMode } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
-import { ageText } from "./age.ts";
 
 /** How objects are named, and the time that ages are relative to. */
 export interface Wording {
@@ -91,4 +93,33 @@ export function findNew<Item>(
 ): readonly Item[] {
   const known = new Set(before?.map(keyOf));
   return items.filter((item) => !known.has(keyOf(item)));
+}
+
+/** What becomes of some orphans, and which those are. */
+export type OrphanGroup = readonly [text: string, ids: readonly [string, ...string[]]];
+
+/** Orphans by what becomes of them, in the order of the first of each: what holds many at once is told once. */
+export function groupOrphans(
+  orphans: readonly OrphanStatus[],
+  tense: "done" | "planned" = "done",
+): readonly OrphanGroup[] {
+  const groups = new Map<string, [string, ...string[]]>();
+  for (const orphan of orphans) {
+    const text = explainOrphan(orphan, tense);
+    const known = groups.get(text);
+    if (known === undefined) groups.set(text, [orphan.id]);
+    else known.push(orphan.id);
+  }
+  return [...groups];
+}
+
+/**
+ * How long ago something was, as people say it: `45s`, `3m`, `2h5m`, `3d`.
+ *
+ * @param since RFC 3339.
+ * @returns Empty when `since` is no time. A time in the future is `0s`: clocks differ.
+ */
+export function ageText(since: string, nowMs: number): string {
+  const sinceMs = Date.parse(since);
+  return Number.isNaN(sinceMs) ? "" : durationText(nowMs - sinceMs);
 }

@@ -8,13 +8,11 @@ import type {
 import { isOff, isTipRefused } from "../../core/documents/status-predicates.ts";
 import { explainLeftOut } from "../../core/messages/errors.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
-import type { Line, Tone } from "../terminal/line.ts";
-import { paintSections } from "../terminal/paint.ts";
-import type { View } from "../terminal/view.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { Tone, View } from "../terminal/palette.ts";
 import { listDetails, type Wording } from "./descriptions.ts";
-import { listFaults } from "./faults.ts";
 import { listRemarks } from "./remarks.ts";
-import { tellOnce } from "./summary.ts";
+import { listFaults, tellOnce } from "./summary.ts";
 
 /** What a sync would do with an object, as a verb; what is not in it would stay as it is. */
 const VERBS = [

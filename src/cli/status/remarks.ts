@@ -10,11 +10,16 @@ import { ALLOW_HINT, explainFight } from "../../core/messages/drift.ts";
 import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { explainRestart } from "../../core/messages/outcomes.ts";
 import { explainPromotion } from "../../core/messages/promotion.ts";
-import type { Line, Tone } from "../terminal/line.ts";
-import { ageText } from "./age.ts";
-import { describeChange, type Wording } from "./descriptions.ts";
-import { findingLine } from "./faults.ts";
-import { groupOrphans, type OrphanGroup } from "./orphans.ts";
+import type { Line } from "../terminal/line.ts";
+import type { Tone } from "../terminal/palette.ts";
+import {
+  ageText,
+  describeChange,
+  groupOrphans,
+  type OrphanGroup,
+  type Wording,
+} from "./descriptions.ts";
+import { findingLine } from "./summary.ts";
 
 /** Differences that are told: what is there, then what was reverted last. */
 const DRIFTS_MAX = 10;

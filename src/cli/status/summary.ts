@@ -1,6 +1,9 @@
 import type { ObjectStatus, StackStatus } from "../../core/documents/status-document.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import { type Naming, nameObjects } from "../../core/messages/objects.ts";
 import { describeState } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
+import type { Tone } from "../terminal/palette.ts";
 
 /** The state of a stack in one sentence: the worst first. */
 export function summarizeStack(stack: StackStatus): Line {
@@ -17,4 +20,29 @@ export function tellOnce(stack: StackStatus): StackStatus {
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
   return { ...stack, objects: stack.objects.map(shorten) };
+}
+
+/** What is wrong with the stack and what was refused, one line each. */
+export function listFaults(stack: StackStatus): readonly Line[] {
+  const name = nameObjects(stack);
+  return [
+    ...listErrors(stack),
+    ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),
+  ];
+}
+
+export function listErrors(stack: Pick<StackStatus, "refusals" | "problems">): readonly Line[] {
+  return [
+    ...stack.refusals.map((each) => findingLine("error", describeRefusal(each), "bad")),
+    ...stack.problems.map((each) => findingLine("invalid", describeProblem(each), "bad")),
+  ];
+}
+
+function cycleText(ids: readonly string[], name: Naming): string {
+  return [...ids, ...ids.slice(0, 1)].map(name).join(" → ");
+}
+
+/** A labelled line below the sentence about a stack. */
+export function findingLine(label: string, text: string, tone: Tone): Line {
+  return ["  ", { text: label, tone }, `: ${text}`];
 }

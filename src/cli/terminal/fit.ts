@@ -1,6 +1,5 @@
 import stringWidth from "string-width";
-import type { Line, Span } from "./line.ts";
-import { printable } from "./printable.ts";
+import { type Line, printable, type Span } from "./line.ts";
 
 /** The line in at most that many columns, ending in `…` where it was cut. */
 export function fitLine(line: Line, columns: number): Line {

@@ -1,4 +1,5 @@
-import type { Tone } from "./line.ts";
+/** How a piece of text is meant; a palette makes a colour of it. */
+export type Tone = "good" | "bad" | "wait" | "faint" | "strong";
 
 /** The escape codes before a text of each tone; empty: none, and none after it. */
 export type Palette = Readonly<Record<Tone, string>>;
@@ -25,4 +26,10 @@ interface Surroundings {
 /** @see https://no-color.org/ */
 export function choosePalette({ isTerminal, noColor, term }: Surroundings): Palette {
   return isTerminal && (noColor ?? "") === "" && term !== "dumb" ? COLOURS : PLAIN;
+}
+
+/** How something is shown: ages are relative to `nowMs` (epoch milliseconds). */
+export interface View {
+  readonly nowMs: number;
+  readonly palette: Palette;
 }

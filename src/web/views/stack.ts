@@ -1,15 +1,15 @@
-import { shortCommit } from "../../core/base/text.ts";
+import { countText, shortCommit } from "../../core/base/text.ts";
+import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
 import { describeState, type StateInWords } from "../../core/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { describeRef, followsBranch } from "../../core/source/ref.ts";
 import { anchor, commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
 import { renderBoard } from "./board.ts";
-import { renderFaults } from "./errors.ts";
 import { renderFindings } from "./findings.ts";
 import { renderPasses } from "./passes.ts";
-import { openScene } from "./stack-context.ts";
+import { objectLink, openScene, type StackScene } from "./stack-context.ts";
 
 const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
   good: "ready",
@@ -118,4 +118,40 @@ function renderEmpty({ status, source, lookedAt }: PageStack): PageNode {
 
 function emptyNote(title: string, text: string): PageNode {
   return element("section", { class: "empty" }, element("h3", {}, title), element("p", {}, text));
+}
+
+/** Faults that are told; `/status.json` has all. */
+const FAULTS_MAX = 50;
+
+/** What was refused and what is wrong with the repository's text: problems, refusals, cycles. */
+function renderFaults(scene: StackScene): PageNode | undefined {
+  const { name, refusals, problems, cycles } = scene.stack.status;
+  const faults: readonly (readonly [string, Content])[] = [
+    ...refusals.map((each) => ["Error", describeRefusal(each)] as const),
+    ...problems.map((each) => ["Invalid", describeProblem(each)] as const),
+    ...cycles.map((ids) => ["Cycle", cycleText(ids, scene)] as const),
+  ];
+  if (faults.length === 0) return undefined;
+  const heading = anchor("faults", name);
+  const rest = faults.length - FAULTS_MAX;
+  return element(
+    "section",
+    { id: `${heading}-section`, class: "faults" },
+    element("h3", { id: heading }, icon("alert"), `${countText(faults.length, "error")} to fix`),
+    element(
+      "ul",
+      {},
+      faults
+        .slice(0, FAULTS_MAX)
+        .map(([label, content]) =>
+          element("li", {}, spaced(element("strong", {}, label), element("span", {}, content))),
+        ),
+    ),
+    rest <= 0 ? undefined : element("p", { class: "hint" }, `and ${rest} more`),
+  );
+}
+
+function cycleText(ids: readonly string[], scene: StackScene): Content {
+  const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(scene, id));
+  return separated(" waits for ", links);
 }

@@ -4,13 +4,12 @@ import { AgentError } from "../../core/base/errors.ts";
 import { maskCredentials } from "../../core/base/masking.ts";
 import { visibleText } from "../../core/base/text.ts";
 import type { Listen } from "../../core/config/agent-config.ts";
+import { isJsonObject, parseJson } from "../../core/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { HookMetrics, HookOutcome } from "../../ports/metrics-port.ts";
 import { readBody } from "../http/body.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
 import { type Answer, textAnswer, writeHead } from "../http/response.ts";
-import { openHookLog } from "./log.ts";
-import { findNamedRepositories, isHookType } from "./repositories.ts";
 import { isSigned, readHookSignatures } from "./signature.ts";
 
 export interface Hooks {
@@ -146,4 +145,76 @@ function send(request: IncomingMessage, response: ServerResponse, answer: Answer
   });
   request.on("end", () => response.end());
   request.resume();
+}
+
+/** What is said of hooks that nobody looks for; each of them at most once in this time, in milliseconds. */
+const QUIET_MS = 60_000;
+
+const MESSAGES: Readonly<Record<Exclude<HookOutcome, "rung">, string>> = {
+  "no-stack": "webhook ignored: no stack uses its repository; check source.url",
+  unsigned: "webhook rejected: it has no signature; set the webhook secret on the forge",
+  forged: "webhook rejected: its signature does not match the secret in agent.hooks",
+  "too-large": "webhook rejected: its body is larger than 25 MiB",
+  cut: "webhook rejected: its body was incomplete or timed out",
+  "wrong-path": "webhook rejected: unknown path; send it to /hooks/git",
+  "wrong-method": "webhook rejected: /hooks/git only accepts POST",
+  "wrong-type":
+    "webhook rejected: unsupported content type; choose JSON or form encoding on the forge",
+  "no-secret": "rejecting all webhooks",
+};
+
+/** Says what went wrong with hooks, in one line for each kind, however many come. @param now Epoch milliseconds. */
+function openHookLog(
+  log: LogPort,
+  now: () => number,
+): (outcome: HookOutcome, fields: LogFields) => void {
+  const told = new Map<HookOutcome, { readonly atMs: number; more: number }>();
+  return (outcome, fields) => {
+    if (outcome === "rung") return;
+    const last = told.get(outcome);
+    if (last !== undefined && now() < last.atMs + QUIET_MS) {
+      last.more += 1;
+      return;
+    }
+    told.set(outcome, { atMs: now(), more: 0 });
+    const more = last === undefined || last.more === 0 ? {} : { moreSinceTheLast: last.more };
+    log.warn(MESSAGES[outcome], { ...fields, ...more });
+  };
+}
+
+/** Where GitHub, Gitea, Forgejo and GitLab write the URLs of the repository that an event is about. */
+const SECTIONS = ["repository", "project"] as const;
+const KEYS = [
+  "clone_url",
+  "ssh_url",
+  "git_url",
+  "html_url",
+  "git_http_url",
+  "git_ssh_url",
+  "web_url",
+  "homepage",
+] as const;
+
+/**
+ * The URLs of the repository that a hook's body names, as JSON or as a form with `payload=`; none when it names none or does not
+ * parse.
+ */
+function findNamedRepositories(body: string, contentType: string): readonly string[] {
+  const payload = parseJson(
+    isForm(contentType) ? (new URLSearchParams(body).get("payload") ?? "") : body,
+  );
+  if (!isJsonObject(payload)) return [];
+  return SECTIONS.flatMap((name) => {
+    const section = payload[name];
+    return isJsonObject(section) ? KEYS.map((key) => section[key]) : [];
+  }).filter((url) => typeof url === "string");
+}
+
+/** The two types in which forges send hooks. */
+function isHookType(contentType: string): boolean {
+  return isForm(contentType) || /^application\/json\s*(?:;|$)/i.test(contentType);
+}
+
+function isForm(contentType: string): boolean {
+  return /^application\/x-www-form-urlencoded\s*(?:;|$)/i.test(contentType);
 }

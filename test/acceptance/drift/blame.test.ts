@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { blameObject } from "../../../src/agent/operations/blame.ts";
 import { renderBlame } from "../../../src/cli/commands/blame.ts";
-import { renderJson } from "../../../src/cli/output/json.ts";
+import { renderJson } from "../../../src/cli/output/document.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import type { Json, JsonObject } from "../../../src/core/object/json.ts";
 import { type Target } from "../../support/cluster/kube-client.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findDifferences } from "../../../src/agent/operations/preview.ts";
 import { renderDifferences } from "../../../src/cli/commands/drift.ts";
-import { renderJson } from "../../../src/cli/output/json.ts";
+import { renderJson } from "../../../src/cli/output/document.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { auditMark } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";

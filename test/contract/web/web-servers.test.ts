@@ -4,7 +4,7 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { type ServerOptions, startServer } from "../../../src/web/http/server.ts";
 import { type PageOptions, startPageServer } from "../../../src/web/page-server.ts";
-import { startProbesServer } from "../../../src/web/probes-server.ts";
+import { startProbesServer } from "../../../src/web/servers.ts";
 import { freePorts } from "../../real/free-ports.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { driftStatus, NOW_MS, stackStatus } from "../../support/documents/status-builder.ts";

@@ -1,9 +1,9 @@
 import {
   createExternal,
   type ExternalOptions,
-} from "../../../src/adapters/external/create-external.ts";
-import { fetchVersion } from "../../../src/adapters/external/fetch-version.ts";
-import { nameFault } from "../../../src/adapters/external/name-fault.ts";
+  fetchVersion,
+  nameFault,
+} from "../../../src/adapters/external/client.ts";
 import { checkExternalHost } from "../../../src/core/config/values/network.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { ExternalAnswer } from "../../../src/core/rollout/versions/external.ts";

@@ -1,4 +1,4 @@
-import { renderJson } from "../../../src/cli/output/json.ts";
+import { renderJson } from "../../../src/cli/output/document.ts";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import { isJsonObject, listAt, textAt, textsAt } from "../../../src/core/object/json.ts";
 import type { AuditEntry } from "../cluster/audit-log.ts";

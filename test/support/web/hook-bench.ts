@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { openHookSecret } from "../../../src/adapters/files/hook-secret.ts";
+import { openHookSecret } from "../../../src/adapters/files/secrets.ts";
 import { startHooksServer } from "../../../src/web/webhooks/server.ts";
 
 /** The secret in the file `secret` of a bench. */

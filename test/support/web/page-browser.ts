@@ -2,8 +2,7 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from "p
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { HubPace } from "../../../src/web/events/hub.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
-import { readPageAssets } from "../../../src/web/page-assets.ts";
-import { startPageServer } from "../../../src/web/page-server.ts";
+import { readPageAssets, startPageServer } from "../../../src/web/page-server.ts";
 import { programPath } from "../../real/programs.ts";
 import { fakeView } from "../agent/fake-view.ts";
 import { NOW_MS } from "../documents/status-builder.ts";

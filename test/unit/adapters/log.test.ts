@@ -1,10 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  createLog,
-  type LogOptions,
-  type MaskingLog,
-} from "../../../src/adapters/log/create-log.ts";
+import { createLog, type LogOptions, type MaskingLog } from "../../../src/adapters/log/log.ts";
 
 function open(options: Partial<LogOptions> = {}): {
   readonly log: MaskingLog;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createMetrics } from "../../../src/adapters/metrics/create-metrics.ts";
+import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 
 /** Our own lines of the text format, without comments and buckets. */
 async function ourLines(metrics: ReturnType<typeof createMetrics>): Promise<readonly string[]> {

@@ -1,12 +1,17 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { LedgerPort } from "../../../ports/ledger-port.ts";
+import type { LedgerChange, LedgerPort } from "../../../ports/ledger-port.ts";
+import { findGitdir } from "../local/gitdir.ts";
+import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";
+import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositorySurroundings } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
-import { LocalLedger } from "./local-report-branch.ts";
-import { GitLedger } from "./remote-report-branch.ts";
+import { readFilesAt, writeCommit } from "../store/commit-writer.ts";
+import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 
 /**
  * The ledger branch in the source's repository. Nothing is read or requested yet.
@@ -33,4 +38,190 @@ export function openLedger(
   const { url } = location;
   const clone = openRemoteClone(config, { url, ref: { branch } }, surroundings);
   return new GitLedger({ ...ledger, clone, clock, where: `${url} ${branch}` });
+}
+
+/** Discards reports. A repository that is named on the command line is only read. */
+export const NO_REPORT_BRANCH: LedgerPort = {
+  readFiles: async () => new Map(),
+  commit: async () => undefined,
+  close: async () => undefined,
+};
+
+interface GitLedgerParts extends Authorship {
+  readonly clone: RemoteClone;
+  readonly clock: ClockPort;
+  /** For messages: which branch of which repository. */
+  readonly where: string;
+}
+
+/** A ledger branch behind Git's smart HTTP protocol. A new branch begins with a commit of its own, not on the source's history. */
+class GitLedger implements LedgerPort {
+  readonly #parts: GitLedgerParts;
+
+  constructor(parts: GitLedgerParts) {
+    this.#parts = parts;
+  }
+
+  async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const { clone } = this.#parts;
+    const tip = await clone.findTip();
+    if (tip === undefined) return new Map();
+    return await clone.reading(async () => await readFilesAt(clone.store, tip, paths));
+  }
+
+  async commit(change: LedgerChange): Promise<string | undefined> {
+    const { clone, clock, where } = this.#parts;
+    return await retryLedgerCommit(
+      clock,
+      async () => await clone.reading(async () => await this.#try(change)),
+      `${where}: push failed because the branch kept moving`,
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.#parts.clone.close();
+  }
+
+  async #try(change: LedgerChange): Promise<LedgerTry> {
+    const { clone, clock, committer, sign } = this.#parts;
+    const tip = await clone.findTip();
+    if (tip === undefined) await clone.prepare();
+    const { store } = clone;
+    const written = await writeCommit({
+      store,
+      parent: tip,
+      change,
+      committer,
+      sign,
+      atMs: clock.now(),
+    });
+    if (written === undefined) return { kind: "done", commit: undefined };
+    const outcome = await clone.push({ commit: written, expected: tip });
+    return outcome === "pushed" ? { kind: "done", commit: written.commit } : { kind: "lost" };
+  }
+}
+
+/** A ledger branch of a repository in a folder; hooks of that repository are not run. */
+interface LocalLedgerParts extends Authorship {
+  readonly folder: string;
+  readonly branch: string;
+  readonly clock: ClockPort;
+}
+
+/** Commits to a branch of a local repository without a work tree: objects first, then the branch under Git's own lock. */
+class LocalLedger implements LedgerPort {
+  readonly #parts: LocalLedgerParts;
+  readonly #ref: string;
+
+  constructor(parts: LocalLedgerParts) {
+    this.#parts = parts;
+    this.#ref = `refs/heads/${parts.branch}`;
+  }
+
+  async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    return await this.#using(async (store) => {
+      const tip = await readRef(store.gitdir, this.#ref);
+      return tip === undefined ? new Map<string, string>() : await readFilesAt(store, tip, paths);
+    });
+  }
+
+  async commit(change: LedgerChange): Promise<string | undefined> {
+    const { clock, folder } = this.#parts;
+    return await retryLedgerCommit(
+      clock,
+      async () => await this.#using(async (store) => await this.#try(store, change)),
+      `${folder}: ${this.#ref} is locked or keeps moving; if no git process is running there, remove ${this.#ref}.lock`,
+    );
+  }
+
+  async close(): Promise<void> {
+    // Nothing is held open.
+  }
+
+  async #try(store: ObjectStore, change: LedgerChange): Promise<LedgerTry> {
+    const { folder, branch, clock, committer, sign } = this.#parts;
+    const tip = await readRef(store.gitdir, this.#ref);
+    const atMs = clock.now();
+    const written = await writeCommit({ store, parent: tip, change, committer, sign, atMs });
+    if (written === undefined) return { kind: "done", commit: undefined };
+    const { commit } = written;
+    if (await isCheckedOut(store.gitdir, this.#ref)) {
+      throw new SourceError(
+        "push-refused",
+        `${folder}: branch ${branch} is checked out, so Lockstep cannot commit to it; check out another branch`,
+      );
+    }
+    const outcome = await updateRef({
+      gitdir: store.gitdir,
+      ref: this.#ref,
+      expected: tip,
+      value: commit,
+    });
+    return outcome === "updated" ? { kind: "done", commit } : { kind: "lost" };
+  }
+
+  /** A store per use: the object cache would not see what a `git gc` moved, and a ledger is small. */
+  async #using<Result>(work: (store: ObjectStore) => Promise<Result>): Promise<Result> {
+    const { folder } = this.#parts;
+    try {
+      return await work(new ObjectStore(await findGitdir(folder)));
+    } catch (error) {
+      if (error instanceof DamagedStoreError) {
+        throw new SourceError(
+          "not-found",
+          `${folder}: ${error.message}; run git fsck for details`,
+          error,
+        );
+      }
+      if (!(error instanceof Error && "code" in error)) throw error;
+      const isDenied = error.code === "EACCES" || error.code === "EPERM" || error.code === "EROFS";
+      if (!isDenied) throw error;
+      throw new SourceError("forbidden", `${folder}: cannot be written`, error);
+    }
+  }
+}
+
+/** Whether the main work tree or a linked one has the branch checked out. */
+async function isCheckedOut(gitdir: string, ref: string): Promise<boolean> {
+  const isBare = /^\s*bare\s*=\s*true\s*$/im.test(await readTextFile(join(gitdir, "config")));
+  const linked = await readdir(join(gitdir, "worktrees")).catch(() => []);
+  const heads = [...(isBare ? [] : ["HEAD"]), ...linked.map((name) => `worktrees/${name}/HEAD`)];
+  const texts = await Promise.all(
+    heads.map(async (head) => await readTextFile(join(gitdir, head))),
+  );
+  return texts.some((text) => text.trim() === `ref: ${ref}`);
+}
+
+const TRIES_MAX = 8;
+const FIRST_WAIT_MS = 50;
+const WAIT_MAX_MS = 2_000;
+
+/** `lost`: somebody else moved the branch first. */
+type LedgerTry =
+  | { readonly kind: "done"; readonly commit: string | undefined }
+  | { readonly kind: "lost" };
+
+/**
+ * Tries to commit until no one else comes first, at most eight times, with growing, jittered waits between.
+ *
+ * @throws {SourceError} `lost-race` after the last try.
+ */
+async function retryLedgerCommit(
+  clock: ClockPort,
+  attempt: () => Promise<LedgerTry>,
+  lost: string,
+): Promise<string | undefined> {
+  for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
+    const tried = await attempt();
+    if (tried.kind === "done") return tried.commit;
+    const waitMs = Math.min(FIRST_WAIT_MS * 2 ** tries, WAIT_MAX_MS) * clock.random();
+    if (tries < TRIES_MAX) await wait(clock, waitMs);
+  }
+  throw new SourceError("lost-race", lost);
+}
+
+async function wait(clock: ClockPort, delayMs: number): Promise<void> {
+  await new Promise<void>((resolve) => {
+    clock.after(delayMs, resolve);
+  });
 }

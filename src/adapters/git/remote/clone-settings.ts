@@ -3,7 +3,7 @@ import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { TokenFile } from "../../files/token-file.ts";
+import { TokenFile } from "../../files/secrets.ts";
 import type { NetworkSettings } from "../../http/https-agent.ts";
 import { UndiciHttp } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";

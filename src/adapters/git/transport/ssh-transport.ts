@@ -1,11 +1,10 @@
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
 import type { SshAddress } from "../../../core/source/address.ts";
-import { readKeyFile } from "../../files/key-file.ts";
+import { readKeyFile } from "../../files/secrets.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
-import { withPrivateFiles } from "../keys/private-files.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
-import { requireProgram } from "../keys/programs.ts";
+import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
 import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";

@@ -4,11 +4,10 @@ import { setTimeout } from "node:timers/promises";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/render/error.ts";
 import type { RenderedFile } from "../../../core/render/rendered-file.ts";
-import type { Host } from "../process/host.ts";
-import { type Exit, findProgram, type Program, runProgram } from "../process/program.ts";
+import { type Exit, findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratch } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
-import { farTimeZone, findClockUse } from "./clock.ts";
+import { unpackChart } from "./archive.ts";
 import { type Files, type Inputs, REPOSITORY } from "./inputs.ts";
 
 const BUILDS_AT_ONCE = 2;
@@ -153,4 +152,35 @@ function cleanErrors(errors: string, folder: string): string {
     .replace(/^[EFIW]\d{4} \S+ +\d+ \S+\] (?:"command failed" err=)?|^(?:error: )+/gim, "")
     .replace(/\s+/g, " ")
     .trim();
+}
+
+/** A template action, not a comment, that calls `now`. */
+const CALLS_NOW = /\{\{(?!-? ?\/\*)[^{}]{0,500}?(?<![\w.$])now\b/;
+const IGNORES_ZONE = /unixEpoch|date_?in_?zone|\.Unix|\.UTC/i;
+
+/** 400 days, an hour, a minute and a second: every part of a formatted time differs from UTC. */
+const FAR_OFFSET_SECONDS = 400 * 86_400 + 3_661;
+
+/** How a chart's templates read the time. `local` times follow the time zone; `absolute` ones do not. */
+function findClockUse(files: Files): "none" | "local" | "absolute" {
+  const callers = [...files]
+    .flatMap(([path, bytes]) =>
+      /\/charts\/[^/]+\.tgz$/.test(path) ? [...unpackChart(bytes, path).values()] : [bytes],
+    )
+    .filter((bytes) => bytes.includes("now") && bytes.includes("{{"))
+    .map(String)
+    .filter((text) => CALLS_NOW.test(text));
+  if (callers.length === 0) return "none";
+  return callers.some((text) => IGNORES_ZONE.test(text)) ? "absolute" : "local";
+}
+
+/** A TZif file (RFC 8536) with one fixed offset. Go loads it when `TZ` is its absolute path. */
+function farTimeZone(): Buffer {
+  const file = Buffer.alloc(54);
+  file.write("TZif");
+  file.writeUInt32BE(1, 36); // typecnt
+  file.writeUInt32BE(4, 40); // charcnt
+  file.writeInt32BE(FAR_OFFSET_SECONDS, 44);
+  file.write("FAR", 50);
+  return file;
 }

@@ -6,7 +6,6 @@ import { foldersAbove } from "../../../core/manifest/files/source-tree.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
-import { escapeTemplate } from "../sops/template.ts";
 import { unpackChart } from "./archive.ts";
 import type { TreeFile } from "./tree.ts";
 
@@ -138,4 +137,17 @@ export class Inputs {
     const what = `the build reads more than ${limit}`;
     return new RenderError({ where: this.#where, what, expected: "several smaller builds" });
   }
+}
+
+/** Makes Go templates print decrypted lines as they are. Lines that were never encrypted keep their actions. */
+function escapeTemplate(encrypted: Buffer, plain: Buffer): Buffer {
+  const clearLines = new Set(
+    String(encrypted)
+      .split("\n")
+      .map((line) => line.trim()),
+  );
+  const lines = String(plain)
+    .split("\n")
+    .map((line) => (clearLines.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
+  return Buffer.from(lines.join("\n"));
 }

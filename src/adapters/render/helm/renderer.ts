@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { folderOf } from "../../../core/manifest/files/source-tree.ts";
 import { textAt } from "../../../core/object/json.ts";
 import { RenderError } from "../../../core/render/error.ts";
+import type { RenderedFile } from "../../../core/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/render/settings.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
@@ -9,7 +10,6 @@ import { Inputs, REPOSITORY } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
-import { splitByTemplate } from "./output.ts";
 import { assumeCapabilities, HELM } from "./program.ts";
 
 interface Tools {
@@ -111,4 +111,35 @@ async function addValues(
   }
   inputs.addText("values/inline.yaml", JSON.stringify(settings.values));
   return [...paths, "values/inline.yaml"];
+}
+
+const SOURCE_HEADER = /^---\n# Source: (.*)\n/m;
+
+/**
+ * Splits the output of `helm template` into one file per template, so that messages name the template.
+ *
+ * @param pathOf Turns Helm's name of a template into a path of the repository.
+ */
+function splitByTemplate(
+  { secondText, ...whole }: RenderedFile,
+  pathOf: (template: string) => string,
+): readonly RenderedFile[] {
+  const first = groupDocuments(whole.text);
+  const second = secondText === undefined ? first : groupDocuments(secondText);
+  return Array.from(first, ([template, text]) => {
+    const again = second.get(template) ?? "";
+    const path = template === "" ? whole.path : pathOf(template);
+    return { ...whole, path, text, ...(again === text ? {} : { secondText: again }) };
+  });
+}
+
+function groupDocuments(output: string): ReadonlyMap<string, string> {
+  const [preamble = "", ...parts] = output.split(SOURCE_HEADER);
+  const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);
+  for (let index = 0; index < parts.length; index += 2) {
+    const [template = "", text = ""] = parts.slice(index, index + 2);
+    const earlier = texts.get(template);
+    texts.set(template, earlier === undefined ? text : `${earlier}---\n${text}`);
+  }
+  return texts;
 }

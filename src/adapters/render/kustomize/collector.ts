@@ -9,8 +9,16 @@ import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
-import { isInline, kustomizationFiles, pluginFiles, stringsAt, valuesAt } from "./references.ts";
-import { isRemote, parseRemoteBase, replaceEntries } from "./remote-base.ts";
+import {
+  isInline,
+  isRemote,
+  kustomizationFiles,
+  parseRemoteBase,
+  pluginFiles,
+  replaceEntries,
+  stringsAt,
+  valuesAt,
+} from "./references.ts";
 
 export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 

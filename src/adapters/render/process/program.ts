@@ -100,3 +100,15 @@ export async function runProgram(invocation: Invocation): Promise<Exit> {
   if (failure !== undefined) throw failure;
   return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, errors };
 }
+
+/** What programs need from the machine that runs them. */
+export interface Host {
+  /** The agent's environment. A program receives only the variables that it needs. */
+  readonly variables: Variables;
+  /** Where scratch folders may go, in order of preference. */
+  readonly scratchParents: readonly string[];
+  /** The same for plaintext: memory first, and never the work folder. */
+  readonly privateParents: readonly string[];
+  /** For one run of a program. */
+  readonly timeoutMs: number;
+}

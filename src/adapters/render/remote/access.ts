@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { RenderError } from "../../../core/render/error.ts";
 import type { HostCredentials, RemoteHost, RemoteSettings } from "../../../core/render/settings.ts";
-import { TokenFile } from "../../files/token-file.ts";
+import { TokenFile } from "../../files/secrets.ts";
 import type { Variables } from "../process/program.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };

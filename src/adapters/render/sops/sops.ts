@@ -6,8 +6,7 @@ import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/render/error.ts";
 import type { DecryptionSettings } from "../../../core/render/settings.ts";
-import type { Host } from "../process/host.ts";
-import { findProgram, type Program, runProgram } from "../process/program.ts";
+import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratch } from "../process/scratch.ts";
 import { detectFormat, findSecrets, type SopsFormat } from "./format.ts";
 

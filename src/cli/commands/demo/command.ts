@@ -1,18 +1,17 @@
 import { once } from "node:events";
+import { invariant } from "../../../core/base/invariant.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { parseConfig } from "../../../core/config/parsing/parser.ts";
 import { describeState } from "../../../core/messages/stack-state.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { Outside } from "../../context/outside.ts";
 import { withStacks } from "../../context/stacks.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import { openDemoAgent } from "./agent.ts";
-import { demoConfig } from "./config.ts";
-import { playForeignEdit } from "./drift-scene.ts";
-import { playFight } from "./fight-scene.ts";
-import { playInstall } from "./install-scene.ts";
+import { openDemoAgent, openStatusFeed } from "./agent.ts";
+import { playFight, playForeignEdit } from "./drift-scenes.ts";
 import { openNarrator } from "./narrator.ts";
 import type { Playing } from "./playing.ts";
-import { openStatusFeed } from "./status-feed.ts";
-import { playUpgrade } from "./upgrade-scene.ts";
+import { playInstall, playUpgrade } from "./rollout-scenes.ts";
 
 /** One part of the demo. */
 interface Act {
@@ -144,4 +143,45 @@ function pauseUntil(signal: AbortSignal, clock: ClockPort): (delayMs: number) =>
 
 function columnsOf({ stderr }: Outside): number {
   return stderr.isTerminal ? Math.min(COLUMNS_MAX, stderr.columns()) : COLUMNS_MAX;
+}
+
+/** The configuration of a demo, and its only stack. */
+interface DemoConfig {
+  readonly config: AgentConfig;
+  readonly stack: StackConfig;
+}
+
+/**
+ * What the demo runs with: the embedded cluster and the example's repository, both in a folder of their own.
+ *
+ * @param podStartMs From the start of a pod to its being ready.
+ */
+export function demoConfig({
+  folder,
+  podStartMs,
+}: {
+  readonly folder: string;
+  readonly podStartMs: number;
+}): DemoConfig {
+  const written = {
+    cluster: { name: "demo", connect: "embedded", embedded: { podStart: `${podStartMs}ms` } },
+    agent: { workDir: folder },
+    stacks: [
+      {
+        name: "example",
+        source: { url: `${folder}/repository` },
+        // News of the demo is to be in the report before the next act.
+        reports: { every: "1s" },
+        // Nobody waits a minute for the first slow revert.
+        fights: { window: "20s" },
+      },
+    ],
+  };
+  // JSON is YAML, and needs no care for what a path may hold.
+  const parsed = parseConfig(JSON.stringify(written), "the demo's configuration");
+  invariant(parsed.ok, "the demo's configuration is invalid");
+  const { config } = parsed.value;
+  const [stack] = config.stacks;
+  invariant(stack, "the demo's configuration has no stack");
+  return { config, stack };
 }

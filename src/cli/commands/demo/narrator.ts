@@ -1,6 +1,5 @@
 import { wrapText } from "../../terminal/fit.ts";
-import type { Line } from "../../terminal/line.ts";
-import { paintLines } from "../../terminal/paint.ts";
+import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
 import type { News } from "./news.ts";
 

@@ -5,7 +5,7 @@ import { explainBlocker } from "../../../core/messages/blockers.ts";
 import { explainAction, explainChange } from "../../../core/messages/drift.ts";
 import { groupByTier, type Naming, nameObjects } from "../../../core/messages/objects.ts";
 import { driftState, findNew } from "../../status/descriptions.ts";
-import type { Tone } from "../../terminal/line.ts";
+import type { Tone } from "../../terminal/palette.ts";
 
 /** One thing that happened: a word for it, and what. */
 export interface News {

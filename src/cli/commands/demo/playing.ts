@@ -1,10 +1,9 @@
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
 import type { DemoStage } from "../../../ports/demo-stage.ts";
-import type { DemoAgent } from "./agent.ts";
+import type { DemoAgent, StatusFeed } from "./agent.ts";
 import type { Narrator } from "./narrator.ts";
 import { tellNews } from "./news.ts";
-import type { StatusFeed } from "./status-feed.ts";
 
 /** What the acts of the demo play with. */
 export interface Playing {

@@ -11,8 +11,7 @@ import type { Outside } from "../../context/outside.ts";
 import { showDocument } from "../../output/document.ts";
 import { showProblems } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import type { Line } from "../../terminal/line.ts";
-import { paintLines } from "../../terminal/paint.ts";
+import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
 import { findReleased, type Released } from "./targets.ts";
 

@@ -18,8 +18,7 @@ import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import type { Line } from "../../terminal/line.ts";
-import { paintLines } from "../../terminal/paint.ts";
+import { type Line, paintLines } from "../../terminal/line.ts";
 import { findResources, localConfig, surveyStack } from "./survey.ts";
 
 type Check = CommandOf<"check">;

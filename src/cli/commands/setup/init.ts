@@ -14,10 +14,10 @@ import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
 import type { Outside } from "../../context/outside.ts";
 import { configOf, describeTypedStack } from "../../context/typed-source.ts";
+import { renderJson } from "../../output/document.ts";
 import { showProblems } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import { renderJson } from "../../output/json.ts";
-import { paintLines } from "../../terminal/paint.ts";
+import { paintLines } from "../../terminal/line.ts";
 import { shellText } from "../../terminal/shell-quote.ts";
 
 type Init = CommandOf<"init">;

@@ -15,10 +15,10 @@ import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
+import { renderJson } from "../../output/document.ts";
 import { showProblems } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
-import { renderJson } from "../../output/json.ts";
-import { paintLines } from "../../terminal/paint.ts";
+import { paintLines } from "../../terminal/line.ts";
 import { shellText } from "../../terminal/shell-quote.ts";
 import { findResources, localConfig, surveyStack } from "./survey.ts";
 

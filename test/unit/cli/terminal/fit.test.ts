@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
-import { ageText } from "../../../../src/cli/status/age.ts";
+import { ageText } from "../../../../src/cli/status/descriptions.ts";
 import { fitLine, wrapText } from "../../../../src/cli/terminal/fit.ts";
-import type { Line } from "../../../../src/cli/terminal/line.ts";
-import { paintLine } from "../../../../src/cli/terminal/paint.ts";
+import { type Line, paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { ago, NOW_MS } from "../../../support/documents/status-builder.ts";
 

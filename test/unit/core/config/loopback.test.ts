@@ -5,7 +5,7 @@ import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/n
 import { CHECK_TEXT } from "../../../../src/core/config/values/text.ts";
 import { makeCertificate } from "../../../../src/embedded/api/credentials/certificate.ts";
 import { startApiServer } from "../../../../src/embedded/api/server.ts";
-import { isAllowedHost } from "../../../../src/web/http/allowed-hosts.ts";
+import { isAllowedHost } from "../../../../src/web/page-server.ts";
 import { openWorld } from "../../embedded/requests/open-world.ts";
 
 const OTHERS = [

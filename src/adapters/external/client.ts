@@ -1,0 +1,227 @@
+import { lookup } from "node:dns/promises";
+import { isIP, type LookupFunction } from "node:net";
+import { Agent, type Dispatcher } from "undici";
+import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
+import { parseJson } from "../../core/object/json.ts";
+import {
+  type ExternalAnswer,
+  type ExternalFault,
+  findEndpoint,
+  readExternalVersion,
+} from "../../core/rollout/versions/external.ts";
+import type { ExternalPort, ExternalQuestion } from "../../ports/external-port.ts";
+import { readChunks } from "../http/response.ts";
+import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./addresses.ts";
+import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
+
+export interface ExternalOptions {
+  /** URL of the API server, to which no name may lead. @throws {ClusterError} */
+  readonly findServer: () => Promise<string>;
+  /** Looking up, connecting and answering together. */
+  readonly timeoutMs?: number;
+  /** The addresses of a name. */
+  readonly resolve?: (host: string) => Promise<readonly PinnedAddress[]>;
+}
+
+const TIMEOUT_MS = 5_000;
+/** Of one name, tried one after the other. */
+const ADDRESSES_MAX = 8;
+
+/** Asks targets outside the cluster over HTTPS. Only a version or a fixed reason leaves it, never a word of a Secret or an answer. */
+export function createExternal(options: ExternalOptions): ExternalPort {
+  return {
+    async ask(question) {
+      const timeout = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
+      const signal =
+        question.signal === undefined ? timeout : AbortSignal.any([timeout, question.signal]);
+      try {
+        return await askOnce(question, { ...options, signal });
+      } catch (error) {
+        const fault = nameFault(error);
+        if (fault === undefined) throw error;
+        return { kind: "unreachable", fault };
+      }
+    },
+  };
+}
+
+type Surroundings = ExternalOptions & { readonly signal: AbortSignal };
+
+async function askOnce(
+  { kind, secret, allow, endpoints }: ExternalQuestion,
+  around: Surroundings,
+): Promise<ExternalAnswer> {
+  const read = readTargetSecret(secret);
+  if (!read.ok) return { kind: "unreachable", fault: read.fault };
+  const endpoint = findEndpoint(kind, endpoints);
+  if (endpoint === undefined) return { kind: "unreachable", fault: "unknown-kind" };
+  const { access } = read;
+  if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", fault: "not-allowed" };
+  const addresses = await unlessAborted(findAddresses(access, around), around.signal);
+  if (addresses === undefined) return { kind: "unreachable", fault: "address-refused" };
+  return await fetchVersion({ access, endpoint, addresses, signal: around.signal });
+}
+
+/**
+ * Where the connection may go; `undefined` when one of the addresses is refused. An address that the configuration
+ * itself writes out was chosen by a person; a name belongs to whoever runs its DNS.
+ */
+async function findAddresses(
+  { url }: TargetAccess,
+  around: Surroundings,
+): Promise<readonly PinnedAddress[] | undefined> {
+  const host = hostOf(url);
+  const family = isIP(host);
+  if (family !== 0) return [{ address: host, family }];
+  const { resolve = resolveName } = around;
+  const found = await resolve(host);
+  const server = await findServerAddresses(around, resolve);
+  const isRefused = found.some(
+    ({ address }) => isForbiddenAddress(address) || isOneOf(address, server),
+  );
+  return isRefused ? undefined : found.slice(0, ADDRESSES_MAX);
+}
+
+async function findServerAddresses(
+  { findServer }: Surroundings,
+  resolve: NonNullable<ExternalOptions["resolve"]>,
+): Promise<readonly string[]> {
+  const host = hostOf(new URL(await findServer()));
+  if (isIP(host) !== 0) return [host];
+  return (await resolve(host)).map(({ address }) => address);
+}
+
+async function resolveName(host: string): Promise<readonly PinnedAddress[]> {
+  return lookup(host, { all: true });
+}
+
+/** A name server that is silent is waited for no longer than everything else. */
+async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  return await new Promise<Value>((resolve, reject) => {
+    function end(): void {
+      reject(signal.reason);
+    }
+    signal.addEventListener("abort", end, { once: true });
+    if (signal.aborted) end();
+    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", end));
+  });
+}
+
+const ANSWER_BYTES_MAX = 64 * 1024;
+
+const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
+  401: "unauthorized",
+  403: "forbidden",
+};
+
+interface Fetching {
+  readonly access: TargetAccess;
+  readonly endpoint: EndpointEntry;
+  /** The addresses that were checked; the connection goes nowhere else. */
+  readonly addresses: readonly PinnedAddress[];
+  readonly signal: AbortSignal;
+}
+
+interface PinnedAddress {
+  readonly address: string;
+  readonly family: number;
+}
+
+/** One GET over a connection of its own, to addresses that were checked; no redirects, no proxy. Throws what undici throws. */
+export async function fetchVersion({
+  access,
+  endpoint,
+  addresses,
+  signal,
+}: Fetching): Promise<ExternalAnswer> {
+  const { url, authorization, ca } = access;
+  const dispatcher = new Agent({
+    connections: 1,
+    // Said aloud, so that no setting of the process turns it off.
+    connect: {
+      rejectUnauthorized: true,
+      lookup: pin(addresses),
+      ...(ca === undefined ? {} : { ca }),
+    },
+  });
+  try {
+    const response = await dispatcher.request({
+      origin: url.origin,
+      path: `${url.pathname.replace(/\/+$/, "")}${endpoint.path}`,
+      method: "GET",
+      headers: { accept: "application/json", authorization, "user-agent": "lockstep" },
+      signal,
+    });
+    return await readAnswer(response, endpoint);
+  } finally {
+    // Not waited for: what is still on its way is of no interest.
+    void dispatcher.destroy();
+  }
+}
+
+/** What names lead to was looked up and checked before: asking again could give another answer. */
+function pin(addresses: readonly PinnedAddress[]): LookupFunction {
+  return (_host, options, callback) => {
+    if (options.all === true) callback(null, [...addresses]);
+    else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
+  };
+}
+
+async function readAnswer(
+  { statusCode, body }: Dispatcher.ResponseData,
+  endpoint: EndpointEntry,
+): Promise<ExternalAnswer> {
+  if (statusCode !== 200) {
+    // A body that nobody reads ends with the connection. Its status said enough.
+    body.on("error", () => undefined);
+    return { kind: "unreachable", fault: faultOf(statusCode) };
+  }
+  const chunks = await readChunks(body, ANSWER_BYTES_MAX);
+  if (chunks === undefined) return { kind: "unreachable", fault: "too-large" };
+  const json = parseJson(Buffer.concat(chunks).toString("utf8"));
+  const version = readExternalVersion(endpoint, json ?? null);
+  return version === undefined
+    ? { kind: "unreachable", fault: "no-version" }
+    : { kind: "version", version };
+}
+
+function faultOf(status: number): ExternalFault {
+  if (status >= 300 && status < 400) return "redirected";
+  return FAULT_OF_STATUS[status] ?? "other-status";
+}
+
+const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;
+const NOT_RESOLVED = /^(?:ENOTFOUND|EAI_.*|ENODATA|ESERVFAIL|EREFUSED)$/;
+const TLS_FAILED = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL|^ERR_OSSL|^HOSTNAME_MISMATCH$/;
+const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
+
+/** Why no answer came, by what Node and undici call it; `undefined` for anything else, which then is a defect. */
+export function nameFault(error: unknown): ExternalFault | undefined {
+  if (isAbort(error)) return "timed-out";
+  const code = codeOf(error);
+  if (code === undefined) return undefined;
+  if (TIMED_OUT.test(code)) return "timed-out";
+  if (NOT_RESOLVED.test(code)) return "not-resolved";
+  if (TLS_FAILED.test(code)) return "tls-failed";
+  return NOT_CONNECTED.test(code) || hasErrno(error) ? "not-connected" : undefined;
+}
+
+/** Our own time-out, or the end of the agent. */
+function isAbort(error: unknown): boolean {
+  return error instanceof Error && (error.name === "TimeoutError" || error.name === "AbortError");
+}
+
+/** Whether the operating system said no, in whatever word: to the socket, or to one more of them. */
+function hasErrno(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(hasErrno);
+  if (!(error instanceof Error)) return false;
+  return ("errno" in error && typeof error.errno === "number") || hasErrno(error.cause);
+}
+
+/** The code of the innermost cause that has one; of several addresses that failed the first says why. */
+function codeOf(error: unknown): string | undefined {
+  if (error instanceof AggregateError) return codeOf(error.errors[0]);
+  if (!(error instanceof Error)) return undefined;
+  const own = "code" in error && typeof error.code === "string" ? error.code : undefined;
+  return own === undefined || own === "UND_ERR_SOCKET" ? (codeOf(error.cause) ?? own) : own;
+}

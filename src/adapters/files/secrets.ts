@@ -1,0 +1,99 @@
+import { createReadStream } from "node:fs";
+import { readFile, stat } from "node:fs/promises";
+import { resolve } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { SourceError, type SourceErrorCode } from "../../core/base/errors.ts";
+import type { HooksConfig } from "../../core/config/agent-config.ts";
+import { decodeText } from "../../core/manifest/files/text-encoding.ts";
+import { errorCode } from "./errors.ts";
+
+const TOKEN_BYTES_MAX = 64 * 1024;
+
+/** A token or another secret in a file, trimmed; the file is read again when its time or size changes, so that rotated tokens are taken. */
+export class TokenFile {
+  readonly #path: string;
+  readonly #what: string;
+  #seen = { mark: "", token: "" };
+
+  /** @param what How messages call it. */
+  constructor(path: string, what = "the token file") {
+    this.#path = path;
+    this.#what = what;
+  }
+
+  /** @throws {SourceError} `unauthorized` when the file cannot be read or is empty. */
+  async read(): Promise<string> {
+    try {
+      const { mtimeMs, size, ino } = await stat(this.#path);
+      const mark = `${mtimeMs} ${size} ${ino}`;
+      if (mark !== this.#seen.mark && size <= TOKEN_BYTES_MAX) {
+        this.#seen = { mark, token: decodeText(await readFile(this.#path)).text.trim() };
+      }
+    } catch (error) {
+      throw new SourceError("unauthorized", `${this.#what} ${this.#path} cannot be read`, error);
+    }
+    if (this.#seen.token === "") {
+      throw new SourceError("unauthorized", `${this.#what} ${this.#path} is empty or too large`);
+    }
+    return this.#seen.token;
+  }
+}
+
+const KEY_BYTES_MAX = 4 * 1024 * 1024;
+
+/**
+ * Reads a text file of keys. Keys pasted into a Secret often have CRLF line ends or no final newline, which OpenSSH
+ * rejects, so both are repaired.
+ *
+ * @param setting The configuration key that names the file.
+ */
+export async function readKeyFile(
+  path: string,
+  setting: string,
+  code: SourceErrorCode,
+): Promise<string> {
+  const bytes = await buffer(createReadStream(path, { end: KEY_BYTES_MAX })).catch(
+    (error: unknown) => {
+      const reason = errorCode(error);
+      if (reason === undefined) throw error;
+      throw new SourceError(code, `cannot read ${path} (${reason}); check ${setting}`, error);
+    },
+  );
+  if (bytes.length > KEY_BYTES_MAX) {
+    throw new SourceError(code, `${path} is larger than 4 MiB; check ${setting}`);
+  }
+  return `${bytes.toString("utf8").replaceAll("\r\n", "\n").trimEnd()}\n`;
+}
+
+/**
+ * Reads the secret of hooks: from a file each time that it changes, or the value of a variable; `undefined` without hooks.
+ * The function throws `SourceError` when there is no secret.
+ */
+export function openHookSecret(
+  hooks: HooksConfig | undefined,
+  from: {
+    /** The folder of the config file. */
+    readonly configFolder: string;
+    /** The value of a variable. */
+    readonly read: (variable: string) => string | undefined;
+    /** From now on no log line shows it. */
+    readonly mask: (secret: string) => void;
+  },
+): (() => Promise<string>) | undefined {
+  if (hooks === undefined) return undefined;
+  const { secretFile, secretEnv = "" } = hooks;
+  if (secretFile !== undefined) {
+    const file = new TokenFile(resolve(from.configFolder, secretFile), "the webhook secret file");
+    return async () => {
+      const secret = await file.read();
+      from.mask(secret);
+      return secret;
+    };
+  }
+  const secret = from.read(secretEnv)?.trim() ?? "";
+  from.mask(secret);
+  return async () => {
+    if (secret !== "") return Promise.resolve(secret);
+    throw new SourceError("unauthorized", `the variable ${secretEnv} is empty or not set`);
+  };
+}

@@ -1,0 +1,179 @@
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import type {
+  HookMetrics,
+  MetricsPort,
+  NotificationMetrics,
+  StackHealth,
+} from "../../ports/metrics-port.ts";
+
+/** Metrics that can be scraped. */
+interface ScrapedMetrics extends MetricsPort, HookMetrics, NotificationMetrics {
+  /** Sets where the gauges of the running stacks come from. */
+  observeStacks(read: () => readonly StackHealth[]): void;
+  /** The Prometheus text format. */
+  text(): Promise<string>;
+  /** Of `text()`, for the header. */
+  readonly contentType: string;
+}
+
+/** Counts in a registry of its own, together with those of the process. */
+export function createMetrics(): ScrapedMetrics {
+  const registry = new Registry();
+  collectDefaultMetrics({ register: registry });
+  const instruments = makeInstruments(registry);
+  const hooks = new Counter({
+    name: "lockstep_hooks_total",
+    help: "Webhook requests, by outcome",
+    labelNames: ["outcome"],
+    registers: [registry],
+  });
+  const notifications = new Counter({
+    name: "lockstep_notifications_total",
+    help: "Notifications, by outcome: sent or dropped",
+    labelNames: ["stack", "outcome"],
+    registers: [registry],
+  });
+  let readStacks: (() => readonly StackHealth[]) | undefined;
+  registerStackGauges(registry, () => readStacks?.() ?? []);
+  const contestedOf = new Map<string, readonly ContestedLabels[]>();
+  const phasesOf = new Map<string, ReadonlySet<string>>();
+  const passStartsMs = new Map<string, number>();
+  const passAge: Gauge<"stack"> = new Gauge({
+    name: "lockstep_pass_age_seconds",
+    help: "Age of the running pass in seconds, or 0 between passes",
+    labelNames: ["stack"],
+    registers: [registry],
+    collect() {
+      for (const [stack, atMs] of passStartsMs) {
+        passAge.set({ stack }, (performance.now() - atMs) / 1000);
+      }
+    },
+  });
+  return {
+    passStarted(stack) {
+      passStartsMs.set(stack, performance.now());
+    },
+    passEnded({ stack, outcome, durationMs }) {
+      passStartsMs.delete(stack);
+      passAge.set({ stack }, 0);
+      instruments.passes.inc({ stack, outcome });
+      instruments.duration.observe({ stack }, durationMs / 1000);
+    },
+    written: ({ stack, verb, count }) => instruments.writes.inc({ stack, verb }, count),
+    driftFound: ({ stack, class: driftClass, action }) =>
+      instruments.drift.inc({ stack, class: driftClass, action }),
+    phases(stack, counts) {
+      // A phase that nothing is in any more would else keep its last value.
+      for (const phase of phasesOf.get(stack) ?? []) {
+        if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
+      }
+      for (const [phase, count] of counts) instruments.objects.set({ stack, phase }, count);
+      phasesOf.set(stack, new Set([...(phasesOf.get(stack) ?? []), ...counts.keys()]));
+    },
+    contested(stack, fights) {
+      for (const labels of contestedOf.get(stack) ?? []) instruments.contested.remove(labels);
+      const all = fights.map(({ count, ...place }) => ({ count, labels: { stack, ...place } }));
+      for (const { labels, count } of all) instruments.contested.set(labels, count);
+      contestedOf.set(
+        stack,
+        all.map(({ labels }) => labels),
+      );
+    },
+    hookAnswered: (outcome) => hooks.inc({ outcome }),
+    notified: (labels) => notifications.inc(labels),
+    observeStacks(read) {
+      readStacks = read;
+    },
+    text: async () => registry.metrics(),
+    contentType: registry.contentType,
+  };
+}
+
+type ContestedLabels = Record<"stack" | "object" | "path" | "manager", string>;
+
+/** @see https://prometheus.io/docs/practices/naming/ */
+function makeInstruments(registry: Registry) {
+  const registers = [registry];
+  return {
+    passes: new Counter({
+      name: "lockstep_passes_total",
+      help: "Completed reconciliation passes, by outcome",
+      labelNames: ["stack", "outcome"],
+      registers,
+    }),
+    duration: new Histogram({
+      name: "lockstep_pass_duration_seconds",
+      help: "Duration of reconciliation passes in seconds",
+      labelNames: ["stack"],
+      buckets: [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300],
+      registers,
+    }),
+    writes: new Counter({
+      name: "lockstep_writes_total",
+      help: "Writes to the cluster",
+      labelNames: ["stack", "verb"],
+      registers,
+    }),
+    drift: new Counter({
+      name: "lockstep_drift_found_total",
+      help: "Drift detected, by class and action",
+      labelNames: ["stack", "class", "action"],
+      registers,
+    }),
+    objects: new Gauge({
+      name: "lockstep_objects",
+      help: "Objects in each phase",
+      labelNames: ["stack", "phase"],
+      registers,
+    }),
+    contested: new Gauge({
+      name: "lockstep_contested_reverts",
+      help: "Number of reverts of each currently contested field",
+      labelNames: ["stack", "object", "path", "manager"],
+      registers,
+    }),
+  };
+}
+
+type Reader = (stack: StackHealth) => boolean | number | undefined;
+
+const GAUGES: readonly (readonly [name: string, help: string, read: Reader])[] = [
+  ["in_sync", "1 if the stack is in sync", (stack) => stack.isInSync],
+  ["suspended", "1 if the stack is suspended", (stack) => stack.isSuspended],
+  ["lease_held", "1 if this replica holds the stack's Lease", (stack) => stack.isLeader],
+  ["commit_rejected", "1 if the newest commit is invalid", (stack) => stack.isCommitRejected],
+  ["fetch_failing", "1 if the last fetch from Git failed", (stack) => stack.isFetchFailing],
+  [
+    "last_fetch_timestamp_seconds",
+    "Unix time of the last successful fetch from Git",
+    (stack) => seconds(stack.fetchedAtMs),
+  ],
+  [
+    "last_pass_timestamp_seconds",
+    "Unix time at which the last pass ended",
+    (stack) => seconds(stack.passEndedAtMs),
+  ],
+];
+
+/** These are read at each scrape, so they are current during a long pass, and a removed stack leaves no series. */
+function registerStackGauges(registry: Registry, stacks: () => readonly StackHealth[]): void {
+  for (const [name, help, read] of GAUGES) {
+    const gauge: Gauge<"stack"> = new Gauge({
+      name: `lockstep_stack_${name}`,
+      help,
+      labelNames: ["stack"],
+      registers: [registry],
+      collect() {
+        gauge.reset();
+        for (const stack of stacks()) {
+          const value = read(stack);
+          if (value !== undefined) gauge.set({ stack: stack.name }, Number(value));
+        }
+      },
+    });
+  }
+}
+
+function seconds(epochMs: number | undefined): number | undefined {
+  return epochMs === undefined ? undefined : epochMs / 1000;
+}

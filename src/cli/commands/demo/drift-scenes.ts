@@ -1,0 +1,138 @@
+import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
+import type { ObjectRef } from "../../../core/object/object-id.ts";
+import type { Line } from "../../terminal/line.ts";
+import { type Playing, tellUntil } from "./playing.ts";
+import { excerptReport, readReport, rowsNaming } from "./report.ts";
+
+const EDITOR = "kubectl-edit";
+
+const BEFORE_EDIT = [
+  "Someone bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
+];
+
+const EDIT: readonly Line[] = [
+  ["image: registry.example/shop-web:hotfix"],
+  ["env:   LOG_LEVEL=debug", { text: "    (env is not set in Git)", tone: "faint" }],
+];
+
+const PATCH: JsonObject = {
+  spec: {
+    template: {
+      spec: {
+        containers: [
+          {
+            name: "web",
+            image: "registry.example/shop-web:hotfix",
+            env: [{ name: "LOG_LEVEL", value: "debug" }],
+          },
+        ],
+      },
+    },
+  },
+};
+
+/** Act 3: somebody edits the cluster by hand. */
+export async function playForeignEdit(playing: Playing): Promise<undefined> {
+  const { narrator, feed } = playing;
+  await narrator.say(BEFORE_EDIT);
+  narrator.command("kubectl -n shop edit deployment web");
+  narrator.show(EDIT);
+  narrator.mark();
+  const before = feed.current();
+  const tookMs = await writeAndWait(playing, { manager: EDITOR, patch: PATCH });
+  await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDITOR));
+  await tellUntil(playing, before, ({ inSync }) => inSync);
+  await narrator.say([
+    `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
+  ]);
+  const { command, text } = await readReport(playing, EDITOR);
+  narrator.command(command);
+  narrator.quote(excerptReport(text));
+  await narrator.say([
+    "To keep such a change, commit it to the repository. It then rolls out in dependency order, like any other.",
+  ]);
+  return undefined;
+}
+
+const SCALER = "night-scaler";
+const WRITES = 6;
+/** Between two writes: as fast as a controller that sees its own change undone. */
+const BETWEEN_MS = 400;
+
+const BEFORE_FIGHT = [
+  `This time another controller, ${SCALER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
+];
+
+const AFTER_FIGHT = [
+  "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
+];
+
+/** Act 4: a controller writes the same field again and again; the last write is beyond the budget. */
+export async function playFight(playing: Playing): Promise<undefined> {
+  const { narrator, feed, pause } = playing;
+  await narrator.say(BEFORE_FIGHT);
+  narrator.mark();
+  for (let count = 1; count <= WRITES; count += 1) {
+    const tookMs = await writeAndWait(playing, {
+      manager: SCALER,
+      patch: { spec: { replicas: 1 } },
+    });
+    narrator.news([
+      {
+        label: "drift",
+        tone: "bad",
+        text: `${SCALER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
+      },
+    ]);
+    await pause(BETWEEN_MS);
+  }
+  narrator.show([]);
+  await narrator.say(AFTER_FIGHT);
+  const { command, text } = await readReport(playing, SCALER);
+  narrator.command(command);
+  narrator.quote(rowsNaming(SCALER, text).join("\n"));
+  await feed.until(({ inSync }) => inSync);
+  return undefined;
+}
+
+/** Between two looks whether a write is undone, in milliseconds: the figure that is told is too high by that at most. */
+const LOOK_MS = 5;
+
+/**
+ * Writes to the Deployment `web` as somebody else, and waits until its spec is what it was before.
+ *
+ * @returns how long that took from the cluster's answer to the write, in milliseconds.
+ */
+async function writeAndWait(
+  playing: Playing,
+  write: { readonly manager: string; readonly patch: JsonObject },
+): Promise<number> {
+  const { stage, kubeconfig, now, pause } = playing;
+  const before = await readWebSpec(playing);
+  await stage.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
+  const writtenAtMs = now();
+  while (!isJsonEqual(await readWebSpec(playing), before)) {
+    await pause(LOOK_MS);
+  }
+  return now() - writtenAtMs;
+}
+
+/** The object of the example that the demo's strangers write to, as URLs name it. */
+const WEB_TARGET = {
+  group: "apps",
+  version: "v1",
+  plural: "deployments",
+  namespace: "shop",
+  name: "web",
+} as const;
+
+const WEB: ObjectRef = {
+  id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
+  apiVersion: "apps/v1",
+};
+
+/** Its spec as the cluster has it now; `undefined` when it is not there. */
+async function readWebSpec({ stack }: Playing): Promise<JsonObject | undefined> {
+  const seen = await stack.setup.ports.cluster.read(WEB);
+  return seen.kind === "present" ? objectAt(seen.object, "spec") : undefined;
+}

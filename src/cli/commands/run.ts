@@ -1,0 +1,273 @@
+import { isDeepStrictEqual } from "node:util";
+import { type LiveRecord, openLiveRecord } from "../../agent/reconcile/live-view.ts";
+import { runStack } from "../../agent/reconcile/loop.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { runAsReplica } from "../../agent/reconcile/replica.ts";
+import { WebhookRouter } from "../../agent/reconcile/webhooks.ts";
+import { maskCredentials } from "../../core/base/masking.ts";
+import type { AgentConfig, Listen } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
+import { isOff } from "../../core/documents/status-predicates.ts";
+import { describeProblem } from "../../core/messages/errors.ts";
+import { reportPaths } from "../../core/report/plan.ts";
+import { describeRef } from "../../core/source/ref.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import { type LoadedConfig, loadConfig } from "../context/config.ts";
+import type { Outside, RunningEmbedded } from "../context/outside.ts";
+import { withAllStacks } from "../context/stacks.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { type Progress, startProgress } from "../progress/display.ts";
+import { logRejection } from "../progress/log-entries.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
+import { shellText } from "../terminal/shell-quote.ts";
+
+/**
+ * The agent, begun anew with each configuration that is right, until it is told to end. A broken file is refused and the old
+ * configuration stays. What a begun pass writes is written before the next configuration counts.
+ */
+export async function keepRunning(
+  options: CommandOptions,
+  first: LoadedConfig,
+  outside: Outside,
+): Promise<number> {
+  let loaded: LoadedConfig | undefined = first;
+  while (loaded !== undefined && !outside.signal.aborted) {
+    loaded = await runOnce(options, loaded, outside);
+  }
+  outside.log.info("stopped; the next start resumes from the saved state");
+  return EXIT_CODES.inSync;
+}
+
+/** @returns the next configuration; `undefined` when the agent was told to end. */
+async function runOnce(
+  options: CommandOptions,
+  loaded: LoadedConfig,
+  outside: Outside,
+): Promise<LoadedConfig | undefined> {
+  const { config, stacks } = loaded;
+  const ended = new AbortController();
+  let next: LoadedConfig | undefined;
+  let refused = "";
+  async function take(): Promise<boolean> {
+    const taken = await readAgain(options, outside);
+    if (typeof taken === "string") {
+      if (taken !== refused) outside.log.error(REFUSED, { problems: taken });
+      refused = taken;
+      return false;
+    }
+    refused = "";
+    if (isDeepStrictEqual(taken.loaded, next ?? loaded)) return true;
+    for (const lint of taken.lints) outside.log.warn(lint);
+    outside.log.info("the configuration changed; reloading");
+    next = taken.loaded;
+    ended.abort();
+    return true;
+  }
+  const stopWatching = outside.watchConfig(options.config, take);
+  try {
+    // Only the agent makes the example: what a look makes, a running agent would take for the new history.
+    const examples = await Promise.all(
+      stacks.map(async (stack) => outside.seedExample(config, stack)),
+    );
+    const signal = AbortSignal.any([outside.signal, ended.signal]);
+    await runAgent(loaded, examples, { ...outside, signal });
+  } finally {
+    stopWatching();
+  }
+  if (next !== undefined) await outside.disconnect();
+  return next;
+}
+
+const REFUSED = "the changed configuration was rejected, the previous one stays active";
+
+interface Taken {
+  readonly loaded: LoadedConfig;
+  readonly lints: readonly string[];
+}
+
+/** The configuration as the file has it now, or what is wrong with it. Never throws: a file that cannot be read ends no agent. */
+async function readAgain(options: CommandOptions, outside: Outside): Promise<Taken | string> {
+  const { log, readConfig } = outside;
+  const lints: string[] = [];
+  function warn(lint: string): void {
+    lints.push(lint);
+  }
+  try {
+    const read = await loadConfig(options, { readConfig, log: { ...log, warn } });
+    if (read.ok) return { loaded: read.value, lints };
+    return read.problems.map(describeProblem).join("; ");
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+interface Running {
+  readonly outside: Outside;
+  readonly live: LiveRecord;
+  readonly progress: Progress;
+}
+
+/**
+ * The agent with one configuration, until it is told to end.
+ *
+ * @param examples For each stack the path of the example repository, where its source is that.
+ */
+async function runAgent(
+  loaded: LoadedConfig,
+  examples: readonly (string | undefined)[],
+  outside: Outside,
+): Promise<void> {
+  const live = openLiveRecord(loaded.config, loaded.stacks);
+  const progress = startProgress(outside);
+  await runOn(loaded, examples, { outside, live, progress }).finally(() => progress.end());
+}
+
+/** From the start of the cluster and the servers to their end. */
+async function runOn(
+  loaded: LoadedConfig,
+  examples: readonly (string | undefined)[],
+  { outside, live, progress }: Running,
+): Promise<void> {
+  const { config } = loaded;
+  const embedded = await startEmbedded(config, outside);
+  const webhooks = new WebhookRouter();
+  const running: Reconciler[] = [];
+  const stop = await outside.serve(config, {
+    findStuck: () =>
+      running.flatMap(({ setup, watchdog }) =>
+        watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
+      ),
+    view: live.view,
+    readHealth: () => running.map(({ health }) => health),
+    isReady: () => live.view.read().stacks.every(({ status }) => hasLooked(status)),
+    ring: (repositories) => webhooks.trigger(repositories),
+  });
+  tellStart(loaded, outside);
+  let hint = embedded === undefined ? "" : hintOf(loaded, examples, embedded, outside);
+  try {
+    await withAllStacks(loaded, outside, async (opened) =>
+      runAsReplica(
+        opened,
+        { signal: outside.signal, webhooks },
+        async ({ stack, lease, openPreviews }, balancer) => {
+          running.push(stack);
+          let previous: StackStatus | undefined;
+          const previews = openPreviews?.();
+          const stopPreviews = previews?.start(outside.schedule);
+          const leave = webhooks.add(stack, () => previews?.refresh());
+          await runStack(stack, {
+            signal: outside.signal,
+            schedule: outside.schedule,
+            lease,
+            balancer,
+            onStatus: (next, outcome) => {
+              const other = stack.elector.otherHolder;
+              live.take(stack, outcome);
+              previews?.notePass();
+              progress.show(next, other, outcome?.steps);
+              // Plain progress lines in a pipe have no level that a log collector could alert on.
+              if (!outside.stderr.isTerminal && outside.stderr.log === undefined) {
+                logRejection(outside.log, { previous, next });
+              }
+              previous = next;
+              // Whoever only watches, or is off, has nothing to be tried with.
+              if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
+              progress.print(hint);
+              hint = "";
+            },
+          }).finally(leave);
+          await stopPreviews?.();
+        },
+      ),
+    );
+  } finally {
+    await stop();
+  }
+}
+
+function hasLooked({ tip, revision }: StackStatus): boolean {
+  return tip !== "" || revision !== "";
+}
+
+async function startEmbedded(
+  config: AgentConfig,
+  outside: Outside,
+): Promise<RunningEmbedded | undefined> {
+  if (config.cluster.connect !== "embedded") return undefined;
+  const embedded = await outside.openEmbedded(config);
+  const { isOwn, kubeconfig } = embedded;
+  const where = isOwn ? "runs in this process" : "is already running in another process";
+  outside.log.info(`the embedded cluster ${where}`, { kubeconfig });
+  return embedded;
+}
+
+/** What is followed, and where to look. */
+function tellStart({ config, stacks }: LoadedConfig, { log }: Outside): void {
+  for (const { name, source } of stacks) {
+    const { path } = source;
+    const folder = path === "." ? "" : `, folder ${path}`;
+    log.info(`tracking ${describeRef(source)} of ${maskCredentials(source.url)}${folder}`, {
+      stack: name,
+    });
+  }
+  log.info(`status page at ${urlOf(config.agent.page)}`);
+  const { hooks } = config.agent;
+  if (hooks !== undefined) log.info(`listening for webhooks at ${urlOf(hooks.listen)}/hooks/git`);
+}
+
+function urlOf({ host, port }: Listen): string {
+  return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+/** What to try with the example, told once when it is in sync; empty for everybody else. */
+function hintOf(
+  { config, stacks }: LoadedConfig,
+  examples: readonly (string | undefined)[],
+  { kubeconfig }: RunningEmbedded,
+  outside: Outside,
+): string {
+  const index = examples.findIndex((each) => each !== undefined);
+  const stack = stacks[index];
+  const repository = examples[index];
+  if (stack === undefined || repository === undefined) return "";
+  const { branch, path } = stack.reports;
+  const report = reportPaths({ path, cluster: config.cluster.name, stack: stack.name }).markdown;
+  return paintLines(
+    tryLines({ kubeconfig, repository, pageUrl: urlOf(config.agent.page), branch, report }),
+    outside.stderr.palette,
+  );
+}
+
+/** What a newcomer has before them. Paths are as they are typed in the folder of the command. */
+export interface Surroundings {
+  readonly kubeconfig: string;
+  readonly repository: string;
+  readonly pageUrl: string;
+  /** Of the drift reports. */
+  readonly branch: string;
+  /** Path of the report for people on that branch. */
+  readonly report: string;
+}
+
+/** Three things to try with the example, each with a command to copy. */
+export function tryLines(surroundings: Surroundings): readonly Line[] {
+  const { kubeconfig, repository, pageUrl, branch, report } = surroundings;
+  const git = `git -C ${shellText(repository)}`;
+  const kubectl = `kubectl --kubeconfig ${shellText(kubeconfig)}`;
+  return [
+    [],
+    [`Everything is in sync; status page at ${pageUrl}. Try these in another terminal:`],
+    [],
+    ["  Edit the cluster directly. Lockstep reverts the change and reports it:"],
+    command(`${kubectl} -n shop set image deployment/web web=web:9.9.9`),
+    ["  Read the report:"],
+    command(`${git} show ${shellText(`${branch}:${report}`)}`),
+    ["  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:"],
+    command(`${git} revert --no-edit HEAD`),
+    [],
+  ];
+}
+
+function command(text: string): Line {
+  return ["    ", { text, tone: "strong" }];
+}

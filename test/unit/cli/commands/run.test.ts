@@ -1,0 +1,45 @@
+import { expect, test } from "vitest";
+import { type Surroundings, tryLines } from "../../../../src/cli/commands/run.ts";
+import { paintLine } from "../../../../src/cli/terminal/line.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+
+const USUAL: Surroundings = {
+  kubeconfig: ".lockstep/kubeconfig",
+  repository: ".lockstep/repository",
+  pageUrl: "http://127.0.0.1:8080",
+  branch: "lockstep/demo/example",
+  report: "drift-reports/demo/example.md",
+};
+
+function text(surroundings: Surroundings): readonly string[] {
+  return tryLines(surroundings).map((line) => paintLine(line, PLAIN));
+}
+
+test("three commands to copy, each below what it does", () => {
+  expect(text(USUAL)).toEqual([
+    "",
+    "Everything is in sync; status page at http://127.0.0.1:8080. Try these in another terminal:",
+    "",
+    "  Edit the cluster directly. Lockstep reverts the change and reports it:",
+    "    kubectl --kubeconfig .lockstep/kubeconfig -n shop set image deployment/web web=web:9.9.9",
+    "  Read the report:",
+    "    git -C .lockstep/repository show lockstep/demo/example:drift-reports/demo/example.md",
+    "  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:",
+    "    git -C .lockstep/repository revert --no-edit HEAD",
+    "",
+  ]);
+});
+
+test("each line fits a terminal of 100 columns", () => {
+  expect(text(USUAL).filter((line) => line.length > 100)).toEqual([]);
+});
+
+test("paths that a shell would read otherwise are quoted", () => {
+  const odd = { ...USUAL, kubeconfig: "my work/kubeconfig", repository: "it's/$HOME" };
+  const commands = text(odd).filter((line) => line.startsWith("    "));
+  expect(commands.map((line) => line.trim().split(" -n ")[0])).toEqual([
+    "kubectl --kubeconfig 'my work/kubeconfig'",
+    String.raw`git -C 'it'\''s/$HOME' show lockstep/demo/example:drift-reports/demo/example.md`,
+    String.raw`git -C 'it'\''s/$HOME' revert --no-edit HEAD`,
+  ]);
+});

@@ -1,0 +1,42 @@
+import { readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { expect, test } from "vitest";
+import { isAllowedHost, PAGE_SCRIPTS } from "../../../src/web/page-server.ts";
+
+const SRC = join(import.meta.dirname, "../../../src");
+const IMPORTED = /^import (?!type )[^;]*?"([^"]+)";/gm;
+
+/** The module and all that it imports at run time, below `src`. */
+function modulesFrom(path: string, known: string[] = []): string[] {
+  if (known.includes(path)) return known;
+  const imports = [...readFileSync(join(SRC, path), "utf8").matchAll(IMPORTED)].map(
+    ([, to = ""]) => to,
+  );
+  let all = [...known, path];
+  for (const to of imports) all = modulesFrom(relative(SRC, join(SRC, dirname(path), to)), all);
+  return all;
+}
+
+const modules = modulesFrom("web/page/page.ts");
+
+test("what the page's script imports is served, and nothing else", () => {
+  expect([...PAGE_SCRIPTS].toSorted()).toEqual(
+    modules.map((path) => path.replace(/\.ts$/, ".js")).toSorted(),
+  );
+});
+
+test("the page's script imports from core and web alone", () => {
+  expect(modules.filter((path) => !/^(?:core|web)\//.test(path))).toEqual([]);
+});
+
+test.each([
+  ["10.0.0.7:8080", "0.0.0.0", true],
+  ["[fd00::1]:8080", "::", true],
+  ["evil.example", "0.0.0.0", false],
+  ["10.0.0.7", "10.0.0.8", false],
+  ["10.0.0.8", "10.0.0.8", true],
+  ["lockstep.example", "Lockstep.example", true],
+  ["[fd00::1]", "fd00::1", true],
+])("Host %s at a server that listens on %s: %s", (header, host, isAllowed) => {
+  expect(isAllowedHost(header, { host, port: 8080 })).toBe(isAllowed);
+});
