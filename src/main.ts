@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
@@ -184,7 +185,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       openRenderers(stack, surroundingsOf(config, stack, configFolder), process.env),
     findFolder: openFolder,
     openWorkTree: async (stacks, typed) =>
-      chooseWorkTree(stacks, typed, { configFolder, workingFolder: process.cwd() }),
+      chooseWorkTree(stacks, typed, configFolder, process.cwd()),
     seedExample: async (config, stack) => {
       const example = await seedExample(config, stack, configFolder);
       const { url } = stack.source;
@@ -221,8 +222,9 @@ function makeOutside(command: { readonly config: string }, version: string): Out
 
 async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
   const folder = await makeTemporaryFolder(prefix);
-  process.once("exit", () => folder.remove());
-  return folder.path;
+  // Synchronous, so that it can be the last act of a process.
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
 }
 
 /** A container's user may have neither HOME nor a passwd entry. */

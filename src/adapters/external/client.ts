@@ -59,7 +59,7 @@ async function askOnce(
   if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", fault: "not-allowed" };
   const addresses = await unlessAborted(findAddresses(access, around), around.signal);
   if (addresses === undefined) return { kind: "unreachable", fault: "address-refused" };
-  return await fetchVersion({ access, endpoint, addresses, signal: around.signal });
+  return await fetchVersion(access, endpoint, addresses, around.signal);
 }
 
 /**
@@ -73,26 +73,17 @@ async function findAddresses(
   const host = hostOf(url);
   const family = isIP(host);
   if (family !== 0) return [{ address: host, family }];
-  const { resolve = resolveName } = around;
+  const { resolve = async (name) => lookup(name, { all: true }) } = around;
   const found = await resolve(host);
-  const server = await findServerAddresses(around, resolve);
+  const serverHost = hostOf(new URL(await around.findServer()));
+  const server =
+    isIP(serverHost) === 0
+      ? (await resolve(serverHost)).map(({ address }) => address)
+      : [serverHost];
   const isRefused = found.some(
     ({ address }) => isForbiddenAddress(address) || isOneOf(address, server),
   );
   return isRefused ? undefined : found.slice(0, ADDRESSES_MAX);
-}
-
-async function findServerAddresses(
-  { findServer }: Surroundings,
-  resolve: NonNullable<ExternalOptions["resolve"]>,
-): Promise<readonly string[]> {
-  const host = hostOf(new URL(await findServer()));
-  if (isIP(host) !== 0) return [host];
-  return (await resolve(host)).map(({ address }) => address);
-}
-
-async function resolveName(host: string): Promise<readonly PinnedAddress[]> {
-  return lookup(host, { all: true });
 }
 
 /** A name server that is silent is waited for no longer than everything else. */
@@ -114,26 +105,18 @@ const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
   403: "forbidden",
 };
 
-interface Fetching {
-  readonly access: TargetAccess;
-  readonly endpoint: EndpointEntry;
-  /** The addresses that were checked; the connection goes nowhere else. */
-  readonly addresses: readonly PinnedAddress[];
-  readonly signal: AbortSignal;
-}
-
 interface PinnedAddress {
   readonly address: string;
   readonly family: number;
 }
 
 /** One GET over a connection of its own, to addresses that were checked; no redirects, no proxy. Throws what undici throws. */
-export async function fetchVersion({
-  access,
-  endpoint,
-  addresses,
-  signal,
-}: Fetching): Promise<ExternalAnswer> {
+export async function fetchVersion(
+  access: TargetAccess,
+  endpoint: EndpointEntry,
+  addresses: readonly PinnedAddress[],
+  signal: AbortSignal,
+): Promise<ExternalAnswer> {
   const { url, authorization, ca } = access;
   const dispatcher = new Agent({
     connections: 1,

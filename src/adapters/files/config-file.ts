@@ -51,25 +51,17 @@ export function watchText(
   lookMs = LOOK_MS,
 ): () => void {
   const ended = new AbortController();
-  void follow(path, { take, lookMs, signal: ended.signal });
-  return () => {
-    ended.abort();
-  };
-}
-
-interface Following {
-  readonly take: () => Promise<boolean>;
-  readonly lookMs: number;
-  readonly signal: AbortSignal;
-}
-
-async function follow(path: string, { take, lookMs, signal }: Following): Promise<void> {
-  let taken = "";
-  while (!signal.aborted) {
-    const seen = await markOf(path);
-    if (seen !== taken && (await take())) taken = seen;
-    await delay(lookMs, undefined, { signal, ref: false }).catch(() => undefined);
+  const { signal } = ended;
+  async function follow(): Promise<void> {
+    let taken = "";
+    while (!signal.aborted) {
+      const seen = await markOf(path);
+      if (seen !== taken && (await take())) taken = seen;
+      await delay(lookMs, undefined, { signal, ref: false }).catch(() => undefined);
+    }
   }
+  void follow();
+  return () => ended.abort();
 }
 
 /** Another one when the content may be another. */

@@ -92,8 +92,11 @@ export function openHookSecret(
   }
   const secret = from.read(secretEnv)?.trim() ?? "";
   from.mask(secret);
-  return async () => {
-    if (secret !== "") return Promise.resolve(secret);
-    throw new SourceError("unauthorized", `the variable ${secretEnv} is empty or not set`);
-  };
+  return async () => requireVariable(secretEnv, secret);
+}
+
+/** The trimmed value of a variable that holds a secret. @throws {SourceError} `unauthorized` without one. */
+export function requireVariable(name: string, value = ""): string {
+  if (value.trim() !== "") return value.trim();
+  throw new SourceError("unauthorized", `the variable ${name} is empty or not set`);
 }

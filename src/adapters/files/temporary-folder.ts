@@ -1,32 +1,18 @@
-import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SourceError } from "../../core/base/errors.ts";
 import { errorCode } from "./errors.ts";
 
-/** A folder of this process alone. */
-interface TemporaryFolder {
-  readonly path: string;
-  /** Removes it with all that is in it. Synchronous, so that it can be the last act of a process. */
-  remove(): void;
-}
-
 /**
- * Makes it where the machine keeps what may be lost, readable by this user only.
+ * Makes a folder of this process alone where the machine keeps what may be lost, readable by this user only.
  *
  * @throws {SourceError} `no-work-folder` when nothing can be made there.
  */
-export async function makeTemporaryFolder(prefix: string): Promise<TemporaryFolder> {
-  const path = await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
+export async function makeTemporaryFolder(prefix: string): Promise<string> {
+  return await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
     if (errorCode(error) === undefined) throw error;
     const what = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
     throw new SourceError("no-work-folder", what, error);
   });
-  return {
-    path,
-    remove() {
-      rmSync(path, { recursive: true, force: true });
-    },
-  };
 }

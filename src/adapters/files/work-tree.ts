@@ -14,10 +14,8 @@ import { findFolder, typedPath } from "./paths.ts";
 export async function chooseWorkTree(
   stacks: readonly StackConfig[],
   typed: string | undefined,
-  {
-    configFolder,
-    workingFolder,
-  }: { readonly configFolder: string; readonly workingFolder: string },
+  configFolder: string,
+  workingFolder: string,
 ): Promise<Parsed<WorkTreePort>> {
   const sources = stacks.map(async ({ source }) => findCheckedOut(source.url, configFolder));
   const own = (await Promise.all(sources)).find((each) => each !== undefined);

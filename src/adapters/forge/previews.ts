@@ -113,12 +113,8 @@ export class PreviewApi implements PreviewForge {
   /** A GitHub App, and a Gitea token without `read:user`, may not ask who they are. */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
-      this.#user ??= {
-        id: numberAt(
-          await this.#http.ask({ method: "GET", path: "/user", action: "read its own user" }),
-          "id",
-        ),
-      };
+      const question = { method: "GET", path: "/user", action: "read its own user" } as const;
+      this.#user ??= { id: numberAt(await this.#http.ask(question), "id") };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#user = { id: undefined };

@@ -21,16 +21,14 @@ export interface ReposDialect {
   readonly limits: ForgeLimits;
   /** What stands between the repository's page and the branch in that of a file. */
   readonly between: string;
-  readonly find: FindPullRequest;
+  /** @param read makes a pull request out of an answer. */
+  readonly find: (
+    wanted: WantedPullRequest,
+    read: (json: Json) => PullRequest,
+  ) => Promise<PullRequest | undefined>;
   /** What `labels` of a pull request has to hold for these names. */
   readonly chooseLabels: (names: readonly string[], action: string) => Promise<Json>;
 }
-
-/** @param read makes a pull request out of an answer. */
-type FindPullRequest = (
-  wanted: WantedPullRequest,
-  read: (json: Json) => PullRequest,
-) => Promise<PullRequest | undefined>;
 
 /** Two open pull requests between the same branches: GitHub says 422, Gitea 409. */
 const DUPLICATE_STATUS = new Set([409, 422]);

@@ -63,10 +63,6 @@ function jsonLines({ write }: LogOptions): (entry: Entry) => void {
   return ({ level, message, fields }) => logger[level](fields, message);
 }
 
-function textLines({ write }: LogOptions): (entry: Entry) => void {
-  return (entry) => write(renderLogLine({ ...entry, time: new Date().toISOString() }));
-}
-
 function maskFields(fields: LogFields, mask: SecretMask): LogFields {
   return Object.fromEntries(
     Object.entries(fields).map(([key, value]) => [key, maskField(value, mask)]),
@@ -79,18 +75,12 @@ function maskField(value: LogFields[string], mask: SecretMask): LogFields[string
 }
 
 /** A log line for a terminal: `12:03:04 warn  The remote is down. stack=shop`. Nothing in it moves the cursor. */
-function renderLogLine(entry: {
-  readonly level: string;
-  /** RFC 3339. */
-  readonly time: string;
-  readonly message: string;
-  readonly fields: LogFields;
-}): string {
-  const fields = Object.entries(entry.fields).map(([key, value]) => `${key}=${fieldText(value)}`);
-  const text = [entry.time.slice(11, 19), entry.level.padEnd(5), entry.message, ...fields].join(
-    " ",
-  );
-  return `${visibleText(text)}\n`;
+function textLines({ write }: LogOptions): (entry: Entry) => void {
+  return ({ level, message, fields }) => {
+    const time = new Date().toISOString().slice(11, 19);
+    const facts = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`);
+    write(`${visibleText([time, level.padEnd(5), message, ...facts].join(" "))}\n`);
+  };
 }
 
 function fieldText(value: LogFields[string]): string {

@@ -8,7 +8,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
-import { TokenFile } from "../files/secrets.ts";
+import { requireVariable, TokenFile } from "../files/secrets.ts";
 import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
 
 const QUEUE_LENGTH_MAX = 100;
@@ -117,9 +117,7 @@ export class Receiver implements NotificationPort {
   async #readSecret(file: string | undefined, variable = ""): Promise<string> {
     const { configFolder, variables } = this.#options;
     if (file !== undefined) return new TokenFile(resolve(configFolder, file), "the file").read();
-    const value = variables[variable]?.trim() ?? "";
-    if (value !== "") return value;
-    throw new SourceError("unauthorized", `the variable ${variable} is empty or not set`);
+    return requireVariable(variable, variables[variable]);
   }
 
   /** Uses only the code of a network error, because its message may quote the URL. */

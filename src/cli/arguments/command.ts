@@ -40,24 +40,30 @@ export interface PreviewOf {
 /** What a person asked for. `help`, `version` and `completion` hold the text to print on stdout; they end with exit code 0. */
 export type Command =
   | { readonly name: "help" | "version" | "completion"; readonly text: string }
-  | (CommandOptions & { readonly name: "run" | "status" | "drift" })
-  | (CommandOptions & {
+  | (CommandOptions & OwnOptions);
+
+export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;
+
+/** Each command with what only it takes. */
+type OwnOptions =
+  | { readonly name: "run" | "status" | "drift" }
+  | {
       readonly name: "blame";
       /** The object's id as typed. */
       readonly id: string;
-    })
-  | (CommandOptions & {
+    }
+  | {
       readonly name: "consumers";
       /** The id of a Secret or ConfigMap as typed. */
       readonly id: string;
-    })
-  | (CommandOptions & {
+    }
+  | {
       readonly name: "disown";
       /** The id of a Secret or ConfigMap as typed. */
       readonly id: string;
       readonly isDryRun: boolean;
-    })
-  | (CommandOptions & {
+    }
+  | {
       readonly name: "adopt";
       /** Ids of objects as typed; empty: all. */
       readonly ids: readonly string[];
@@ -65,70 +71,64 @@ export type Command =
       readonly folder: string | undefined;
       readonly isDryRun: boolean;
       readonly includesRights: boolean;
-    })
-  | (CommandOptions & { readonly name: "cluster" })
-  | (CommandOptions & {
+    }
+  | { readonly name: "cluster" }
+  | {
       readonly name: "demo";
       /** Without the time to read. */
       readonly isFast: boolean;
+    }
+  | (SourceOptions & {
+      readonly name: "init";
+      /** The tool to import from, if there is no `source`. */
+      readonly from: string | undefined;
+      readonly filename: string | undefined;
+      readonly isDryRun: boolean;
     })
-  | (CommandOptions &
-      SourceOptions & {
-        readonly name: "init";
-        /** The tool to import from, if there is no `source`. */
-        readonly from: string | undefined;
-        readonly filename: string | undefined;
-        readonly isDryRun: boolean;
-      })
-  | (CommandOptions & {
+  | {
       readonly name: "check";
       readonly user: string | undefined;
       readonly isSelf: boolean;
-    })
-  | (CommandOptions & {
+    }
+  | {
       readonly name: "install";
       readonly image: string | undefined;
       readonly format: string;
+    }
+  | (SourceOptions & {
+      readonly name: "sync";
+      readonly isOnePass: boolean;
+      /** The revision whose deletes a person confirms, or how it begins. */
+      readonly confirmedPrune: string | undefined;
+      /** The tip to apply although it may be older than the recorded revision, or how it begins. */
+      readonly confirmedReset: string | undefined;
+      readonly timeoutMs: number;
     })
-  | (CommandOptions &
-      SourceOptions & {
-        readonly name: "sync";
-        readonly isOnePass: boolean;
-        /** The revision whose deletes a person confirms, or how it begins. */
-        readonly confirmedPrune: string | undefined;
-        /** The tip to apply although it may be older than the recorded revision, or how it begins. */
-        readonly confirmedReset: string | undefined;
-        readonly timeoutMs: number;
-      })
-  | (CommandOptions & {
+  | {
       readonly name: "suspend";
       readonly reason: string;
       /** RFC 3339 or a duration such as `2h`; `undefined`: until somebody resumes it. */
       readonly until: string | undefined;
-    })
-  | (CommandOptions & { readonly name: "resume" })
-  | (CommandOptions & {
+    }
+  | { readonly name: "resume" }
+  | {
       readonly name: "wait";
       readonly commit: string;
       readonly timeoutMs: number;
-    })
-  | (CommandOptions & {
+    }
+  | {
       readonly name: "release";
       /** An object's id, or the name of a stack. */
       readonly target: string;
       readonly isDryRun: boolean;
       readonly timeoutMs: number;
-    })
-  | (CommandOptions &
-      PreviewOf &
-      SourceOptions & { readonly name: "plan"; readonly isMarkdown?: true })
-  | (CommandOptions & { readonly name: "graph"; readonly format: Output | "mermaid" })
-  | (CommandOptions & {
+    }
+  | (PreviewOf & SourceOptions & { readonly name: "plan"; readonly isMarkdown?: true })
+  | { readonly name: "graph"; readonly format: Output | "mermaid" }
+  | {
       readonly name: "validate";
       /** The folder to check in the working tree; `undefined`: the sources of the configuration. */
       readonly path: string | undefined;
       /** Nothing that was typed asks for one: a folder can be checked without. */
       readonly isConfigOptional: boolean;
-    });
-
-export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;
+    };

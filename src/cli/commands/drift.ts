@@ -5,7 +5,6 @@ import type {
   DifferencesDocument,
   StackDifferences,
 } from "../../core/documents/difference.ts";
-import { findDriftTime } from "../../core/documents/drift-entries.ts";
 import { isTipRefused } from "../../core/documents/status-predicates.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
@@ -13,7 +12,7 @@ import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, isRefused } from "../output/exit-code.ts";
-import { ageText } from "../status/descriptions.ts";
+import { whenText } from "../status/descriptions.ts";
 import { moreText } from "../status/remarks.ts";
 import { listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
@@ -82,16 +81,7 @@ function listDifference(each: Difference, nowMs: number): readonly Line[] {
   ];
 }
 
-function sentenceOf(each: Difference, nowMs: number): string {
-  return `${each.id}: ${each.words.what}${whenOf(each, nowMs)}`;
-}
-
 /** The cluster records when a manager wrote to the object last: the field may have been written before. */
-function whenOf(each: Difference, nowMs: number): string {
-  const when = findDriftTime(each);
-  const age = when === undefined ? "" : ageText(when.time, nowMs);
-  if (when === undefined || age === "") return "";
-  // That it was seen just now is no more than that it is told.
-  if (when.kind === "seen") return age === "0s" ? "" : `, seen ${age} ago`;
-  return `, at least ${age} ago`;
+function sentenceOf(each: Difference, nowMs: number): string {
+  return `${each.id}: ${each.words.what}${whenText(each, nowMs, "at least ")}`;
 }

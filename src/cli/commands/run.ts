@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type LiveRecord, openLiveRecord } from "../../agent/reconcile/live-view.ts";
+import { openLiveRecord } from "../../agent/reconcile/live-view.ts";
 import { runStack } from "../../agent/reconcile/loop.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { runAsReplica } from "../../agent/reconcile/replica.ts";
@@ -101,12 +101,6 @@ async function readAgain(options: CommandOptions, outside: Outside): Promise<Tak
   }
 }
 
-interface Running {
-  readonly outside: Outside;
-  readonly live: LiveRecord;
-  readonly progress: Progress;
-}
-
 /**
  * The agent with one configuration, until it is told to end.
  *
@@ -117,18 +111,19 @@ async function runAgent(
   examples: readonly (string | undefined)[],
   outside: Outside,
 ): Promise<void> {
-  const live = openLiveRecord(loaded.config, loaded.stacks);
   const progress = startProgress(outside);
-  await runOn(loaded, examples, { outside, live, progress }).finally(() => progress.end());
+  await runOn(loaded, examples, outside, progress).finally(() => progress.end());
 }
 
 /** From the start of the cluster and the servers to their end. */
 async function runOn(
   loaded: LoadedConfig,
   examples: readonly (string | undefined)[],
-  { outside, live, progress }: Running,
+  outside: Outside,
+  progress: Progress,
 ): Promise<void> {
-  const { config } = loaded;
+  const { config, stacks } = loaded;
+  const live = openLiveRecord(config, stacks);
   const embedded = await startEmbedded(config, outside);
   const webhooks = new WebhookRouter();
   const running: Reconciler[] = [];

@@ -1,4 +1,3 @@
-import type { CheckedOut } from "../../agent/source/checkout.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { countText } from "../../core/base/text.ts";
 import type { LeftOutStatus } from "../../core/documents/status-document.ts";
@@ -36,7 +35,6 @@ export async function validateManifests(
     }),
   );
   const checked = await checkOutAll([...local.keys()], config, outside, local);
-  const values = checked.flatMap((each) => (each.ok ? [each.value] : []));
   const remarks = checked.flatMap((each, index) => {
     if (!each.ok) return [];
     const { lints, desired } = each.value;
@@ -49,7 +47,8 @@ export async function validateManifests(
     each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
   );
   const leftOut = checked.flatMap((each) => (each.ok ? each.value.leftOut : each.leftOut));
-  const found = { problems, objects: countObjects(values), ...describeLeftOut(leftOut) };
+  const manifests = checked.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
+  const found = { problems, objects: manifests.length, ...describeLeftOut(leftOut) };
   if (command.output === "json") {
     // A document with problems has the form of every command's.
     outside.stdout(renderJson(problems.length > 0 ? { stacks: [], ...found } : found));
@@ -73,8 +72,4 @@ function showFound({ problems, objects, leftOut }: Found, stacks: number, outsid
   }
   const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
   outside.stdout(paintLines([[counts], ...files], outside.palette));
-}
-
-function countObjects(values: readonly CheckedOut[]): number {
-  return values.reduce((sum, { desired }) => sum + desired.manifests.length, 0);
 }

@@ -50,11 +50,15 @@ export function describeChange(drift: DriftStatus, { name, nowMs, tense }: Chang
 }
 
 /** That it was seen just now is no more than that it is told. */
-function whenText(drift: DriftStatus, nowMs: number): string {
+export function whenText(
+  drift: Parameters<typeof findDriftTime>[0],
+  nowMs: number,
+  bound = "",
+): string {
   const when = findDriftTime(drift);
   const age = when === undefined ? "" : ageText(when.time, nowMs);
   if (when?.kind === "seen") return age === "" || age === "0s" ? "" : `, seen ${age} ago`;
-  return age === "" ? "" : `, ${age} ago`;
+  return age === "" ? "" : `, ${bound}${age} ago`;
 }
 
 /** The cause of a stall, a mode of its own, the conditions of an object and what it gives up, in words. */

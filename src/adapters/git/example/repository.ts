@@ -1,5 +1,5 @@
-import fs from "node:fs";
-import { access, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import fs, { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { add, commit, init, setConfig } from "isomorphic-git";
 import type { CommittedEdit, EditToCommit } from "../../../ports/demo-stage.ts";
@@ -27,12 +27,12 @@ interface Seed {
  */
 export async function seedRepository(seed: Seed): Promise<boolean> {
   const { repository, manifests } = seed;
-  const files = (await isUnmade(seed)) ? await readWorkTree(manifests) : undefined;
+  const files = isUnmade(seed) ? await readWorkTree(manifests) : undefined;
   const aside = `${repository}.new`;
   try {
     const isMade = files !== undefined && (await makeAside(seed, { aside, files }));
     // Also what others left that died after they had moved theirs.
-    if (await exists(repository)) await removeFolder(aside);
+    if (existsSync(repository)) await removeFolder(aside);
     return isMade;
   } catch (error) {
     throw translateFileError(error, dirname(repository));
@@ -56,7 +56,7 @@ async function makeAside(
     return true;
   } catch (error) {
     // Another process was faster. It took away what was aside, so that any error may have come of it.
-    if (await exists(repository)) return false;
+    if (existsSync(repository)) return false;
     // What failed first is what is told, whatever becomes of its folder.
     if (own !== undefined) await removeFolder(own).catch(() => undefined);
     throw error;
@@ -68,11 +68,11 @@ async function removeFolder(path: string): Promise<void> {
 }
 
 /** Whether there is no repository yet, but what one can be made from. */
-export async function isUnmade({
+export function isUnmade({
   repository,
   manifests,
-}: Pick<Seed, "repository" | "manifests">): Promise<boolean> {
-  return !(await exists(repository)) && (await exists(manifests));
+}: Pick<Seed, "repository" | "manifests">): boolean {
+  return !existsSync(repository) && existsSync(manifests);
 }
 
 async function makeRepository(
@@ -82,28 +82,13 @@ async function makeRepository(
   await init({ fs, dir, defaultBranch: branch });
   await setConfig({ fs, dir, path: "user.name", value: AUTHOR.name });
   await setConfig({ fs, dir, path: "user.email", value: AUTHOR.email });
-  for (const each of EXAMPLE_HISTORY) {
-    await commitFiles(dir, { message: each.message, files: filesOf(each, files) });
+  for (const { message, edit } of EXAMPLE_HISTORY) {
+    const edited = [...files].flatMap(([path, text]) => {
+      const content = edit(path, text);
+      return content === undefined ? [] : [[path, content] as const];
+    });
+    await commitFiles(dir, message, new Map(edited));
   }
-}
-
-function filesOf(
-  { edit }: ExampleCommit,
-  files: ReadonlyMap<string, string>,
-): ReadonlyMap<string, string> {
-  return new Map(
-    [...files].flatMap(([path, text]) => {
-      const edited = edit(path, text);
-      return edited === undefined ? [] : [[path, edited] as const];
-    }),
-  );
-}
-
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** One commit of the example repository. */
@@ -139,21 +124,20 @@ export async function commitEdit({
     .filter(({ before, after }) => before !== after)
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
   const texts = new Map(changes.map(({ path, after }) => [path, after]));
-  return { commit: await commitFiles(repository, { message, files: texts }), changes };
-}
-
-interface FilesToCommit {
-  readonly message: string;
-  /** Path in the work tree to text. */
-  readonly files: ReadonlyMap<string, string>;
+  return { commit: await commitFiles(repository, message, texts), changes };
 }
 
 /**
  * Writes files into a work tree and commits everything in it, in the name that the repository's own config holds.
  *
+ * @param files Path in the work tree to text.
  * @returns the commit's id.
  */
-async function commitFiles(repository: string, { message, files }: FilesToCommit): Promise<string> {
+async function commitFiles(
+  repository: string,
+  message: string,
+  files: ReadonlyMap<string, string>,
+): Promise<string> {
   await Promise.all(
     [...files].map(async ([path, text]) => {
       await mkdir(dirname(join(repository, path)), { recursive: true });

@@ -24,7 +24,8 @@ export async function findGitdir(folder: string): Promise<string> {
       `the folder ${folder} is not a Git repository: check source.url, or run git init there`,
     );
   }
-  await checkFormat(gitdir, folder);
+  const reason = await findUnsupported(gitdir);
+  if (reason !== undefined) throw new SourceError("unsupported", `${folder}: ${reason}`);
   return gitdir;
 }
 
@@ -41,24 +42,17 @@ async function commonFolder(gitdir: string): Promise<string> {
   return target === "" ? gitdir : resolve(gitdir, target);
 }
 
-async function checkFormat(gitdir: string, folder: string): Promise<void> {
+/** Why the repository cannot be read, and what to do. */
+async function findUnsupported(gitdir: string): Promise<string | undefined> {
   const config = await readTextFile(join(gitdir, "config"));
   if (/^\s*objectformat\s*=\s*sha256\s*$/im.test(config)) {
-    throw new SourceError(
-      "unsupported",
-      `${folder}: SHA-256 repositories are not supported; use a SHA-1 repository`,
-    );
+    return "SHA-256 repositories are not supported; use a SHA-1 repository";
   }
   if (/^\s*refstorage\s*=\s*reftable\s*$/im.test(config)) {
-    throw new SourceError(
-      "unsupported",
-      `${folder}: reftable repositories are not supported; run git refs migrate --ref-format=files`,
-    );
+    return "reftable repositories are not supported; run git refs migrate --ref-format=files";
   }
   if ((await readTextFile(join(gitdir, "objects/info/alternates"))).trim() !== "") {
-    throw new SourceError(
-      "unsupported",
-      `${folder}: Git alternates are not supported; run git repack -a -d and remove objects/info/alternates`,
-    );
+    return "Git alternates are not supported; run git repack -a -d and remove objects/info/alternates";
   }
+  return undefined;
 }

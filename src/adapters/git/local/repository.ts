@@ -100,7 +100,7 @@ export class LocalRepository implements SourcePort {
   /** The folder may come into being, or be replaced, while we run: looked at again with each look for the tip. */
   async #open(): Promise<Opened> {
     const { folder, madeFrom } = this.#source;
-    if (madeFrom !== undefined && (await isUnmade({ repository: folder, manifests: madeFrom }))) {
+    if (madeFrom !== undefined && isUnmade({ repository: folder, manifests: madeFrom })) {
       throw new SourceError(
         "not-found",
         `there is no repository at ${folder} yet: npm start creates it from ${basename(madeFrom)}`,

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { packObjects } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
@@ -43,32 +42,17 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   if (before !== expected) return before === commit ? "pushed" : "behind";
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...made] });
   if (packfile === undefined) throw new Error("the library made no pack");
-  const answer = await updateRemoteRef(request, { ref, expected, commit, pack: packfile });
-  if (answer.kind === "pushed") return "pushed";
+  const refusal = await updateRemoteRef(request, ref, packfile);
+  if (refusal === undefined) return "pushed";
   const tip = await findRemoteTip(request, branch);
   if (tip === commit) return "pushed";
   if (tip !== expected) return "behind";
-  const words = request.mask(answer.words.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
+  const words = request.mask(refusal.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
   throw new SourceError(
     "push-refused",
     `${request.url}: the server rejected the push to ${branch}: ${words.replace(/[.\s]+$/, "")}; ${advisePush(words)}`,
   );
 }
-
-/** One branch moves from where it is expected to a commit that the pack brings. */
-interface RefUpdate {
-  readonly ref: string;
-  /** 40 hex digits; `undefined`: there is no such branch. */
-  readonly expected: string | undefined;
-  readonly commit: string;
-  /** All objects of the commit that the server does not have. */
-  readonly pack: Uint8Array;
-}
-
-/** What the server made of it; `words` are the server's own, of its hooks as well. */
-type PushAnswer =
-  | { readonly kind: "pushed" }
-  | { readonly kind: "refused"; readonly words: string };
 
 const SERVICE = "git-receive-pack";
 const NO_COMMIT = "0".repeat(40);
@@ -80,8 +64,7 @@ const CAPABILITIES = "report-status side-band-64k agent=lockstep";
  * @throws {SourceError} `unreachable` when the answer is not Git's.
  * @see https://git-scm.com/docs/http-protocol#_smart_server_response
  */
-async function findPushedRef(target: Remote, ref: string): Promise<string | undefined> {
-  const { url, http } = target;
+async function findPushedRef({ url, http }: Remote, ref: string): Promise<string | undefined> {
   const answer = await http.request({
     url: `${url}/info/refs?service=${SERVICE}`,
     method: "GET",
@@ -98,14 +81,17 @@ async function findPushedRef(target: Remote, ref: string): Promise<string | unde
  * Sends one pack and moves one branch. The server compares where the branch is with `expected`, as it moves it: what others
  * pushed meanwhile is never lost, also when the commit is no descendant of it.
  *
+ * @param pack All objects of the commit that the server does not have.
+ * @returns for a refusal the server's own words, of its hooks as well.
  * @throws {SourceError} `unreachable` when the answer is not Git's.
  * @see https://git-scm.com/docs/pack-protocol#_pushing_data_to_a_server
  */
 async function updateRemoteRef(
-  { url, http }: Remote,
-  { ref, expected, commit, pack }: RefUpdate,
-): Promise<PushAnswer> {
-  const command = `${expected ?? NO_COMMIT} ${commit} ${ref}\0${CAPABILITIES}`;
+  { url, http, expected, commit }: PushRequest,
+  ref: string,
+  pack: Uint8Array,
+): Promise<string | undefined> {
+  const command = `${expected ?? NO_COMMIT} ${commit.commit} ${ref}\0${CAPABILITIES}`;
   const answer = await http.request({
     url: `${url}/${SERVICE}`,
     method: "POST",
@@ -119,9 +105,9 @@ async function updateRemoteRef(
   if (lines === undefined) throw notGit(url);
   const { report, said } = splitBands(lines);
   const status = parsePktLines(report)?.map(textOfPkt) ?? [];
-  if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return { kind: "pushed" };
+  if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
   const refusals = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
-  return { kind: "refused", words: [...refusals, said].join(" ") };
+  return [...refusals, said].join(" ");
 }
 
 /**

@@ -2,7 +2,7 @@ import semver from "semver";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
-import type { Access } from "./access.ts";
+import { type Access, invalidUrl } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import { pullFromIndex, pullFromRegistry } from "./charts.ts";
 import type { Http } from "./http.ts";
@@ -60,12 +60,7 @@ export class Downloads {
     const url =
       /^https?:\/\//i.test(address) && URL.canParse(address) ? new URL(address) : undefined;
     if (url === undefined || url.username + url.password !== "") {
-      const expected = "a full https:// or oci:// URL, with credentials in source.credentials";
-      throw new RenderError({
-        where,
-        what: "the URL is invalid or contains credentials",
-        expected,
-      });
+      throw invalidUrl(where, "a full https:// or oci://");
     }
     this.#access.check(url, where);
     return url;

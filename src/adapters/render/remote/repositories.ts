@@ -7,7 +7,7 @@ import { parseSshAddress } from "../../../core/source/address.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource, type SourceSurroundings } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";
-import type { Access } from "./access.ts";
+import { type Access, invalidUrl } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
 const OPEN_MAX = 100;
@@ -41,14 +41,7 @@ export class Repositories {
   ): Promise<{ readonly tree: Tree; readonly commit: string }> {
     const { access, cache } = this.#parts;
     const server = serverOf(revision.url);
-    if (server === undefined) {
-      const expected = "an HTTPS or SSH URL, with credentials in source.credentials";
-      throw new RenderError({
-        where,
-        what: "the URL is invalid or contains credentials",
-        expected,
-      });
-    }
+    if (server === undefined) throw invalidUrl(where, "an HTTPS or SSH");
     access.check(server, where);
     if (!checkBranch(revision.ref).ok) {
       throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PINNED });

@@ -34,66 +34,44 @@ export async function releaseObjects(
   try {
     const found = await findReleased(command.target, { loaded, opened, outside });
     if (!found.ok) return showProblems(command, found.problems, outside);
-    const left = await release(found.value, command, outside);
-    showDocument(command, left.document, outside, (each, { palette }) =>
-      renderRelease(each, palette),
-    );
-    return exitCodeOf(left);
+    const { objects, isUnknown } = await release(found.value, command, outside);
+    const stack = found.value.kind === "nothing" ? "" : found.value.stack.name;
+    const document = { stack, dryRun: command.isDryRun, objects };
+    showDocument(command, document, outside, (_, { palette }) => renderRelease(document, palette));
+    if (isUnknown) return EXIT_CODES.refused;
+    const hasFailed = objects.some(({ outcome }) => outcome === "refused");
+    return hasFailed ? EXIT_CODES.open : EXIT_CODES.inSync;
   } finally {
     await opened.stack.close();
   }
 }
 
-interface Left {
-  readonly document: ReleaseDocument;
-  readonly isUnknown: boolean;
-}
-
-function exitCodeOf({ document, isUnknown }: Left): number {
-  if (isUnknown) return EXIT_CODES.refused;
-  const isRefused = document.objects.some(({ outcome }) => outcome === "refused");
-  return isRefused ? EXIT_CODES.open : EXIT_CODES.inSync;
-}
-
 async function release(
   released: Released,
-  command: Releasing,
+  { isDryRun, timeoutMs }: Releasing,
   { log, signal }: Outside,
-): Promise<Left> {
-  const { isDryRun, timeoutMs } = command;
+): Promise<LeftStack> {
   if (released.kind === "nothing") {
     const { id, outcome, message } = released;
-    const objects = [{ id, outcome, message }];
-    return { document: { stack: "", dryRun: isDryRun, objects }, isUnknown: false };
+    return { objects: [{ id, outcome, message }], isUnknown: false };
   }
-  const { stack } = released;
-  function shown({ objects, isUnknown }: LeftStack): Left {
-    return { document: { stack: stack.name, dryRun: isDryRun, objects }, isUnknown };
+  const { stack, revision } = released;
+  const ref = released.kind === "object" ? released.ref : undefined;
+  async function run(keep?: () => void): Promise<LeftStack> {
+    if (ref === undefined) {
+      return letGoOfStack(stack, { isDryRun, beforeEach: async () => keep?.() });
+    }
+    const object = await letGo(ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
+    return { objects: [object], isUnknown: false };
   }
-  if (isDryRun) return shown(await releaseOf(released, { isDryRun }));
-  const key = released.kind === "object" ? objectKey(released.ref.id) : undefined;
+  if (isDryRun) return run();
   const options = {
     log,
     signal,
     timeoutMs,
-    isLeftBy: (status: StackStatus) => isLeftBy(status, key, released.revision),
+    isLeftBy: (status: StackStatus) => isLeftBy(status, ref && objectKey(ref.id), revision),
   };
-  return shown(
-    await withTurn(stack, options, async (keep) => releaseOf(released, { isDryRun, keep })),
-  );
-}
-
-async function releaseOf(
-  released: Exclude<Released, { readonly kind: "nothing" }>,
-  options: { readonly isDryRun: boolean; readonly keep?: () => void },
-): Promise<LeftStack> {
-  const { isDryRun, keep } = options;
-  const { stack } = released;
-  if (released.kind === "stack") {
-    return letGoOfStack(stack, { isDryRun, beforeEach: async () => keep?.() });
-  }
-  const object = await letGo(released.ref, { ...stack.ports, ...ownersOf(stack), isDryRun });
-  return { objects: [object], isUnknown: false };
+  return withTurn(stack, options, run);
 }
 
 /** Whether the agent leaves the object alone, or all of the stack, at that revision or, where Git was not asked, at any. */
