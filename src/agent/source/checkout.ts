@@ -55,7 +55,7 @@ export type CheckOut =
       readonly retryAtMs?: number | undefined;
     };
 
-export type GroupKind = Pick<ObjectId, "group" | "kind">;
+type GroupKind = Pick<ObjectId, "group" | "kind">;
 
 /**
  * Reads what Git says at one commit: tree → files → manifests → graph. Blobs that were parsed before are not read again.
@@ -150,7 +150,7 @@ async function withDigests(
 }
 
 /** The distinct kinds of manifests, for asking the cluster once for each. */
-export function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
+function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
   return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
 }
 

@@ -242,7 +242,7 @@ function readSuspension(text: (key: string) => string): Suspension | undefined {
   };
 }
 
-export function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined): boolean {
+function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined): boolean {
   return a?.since === b?.since && a?.until === b?.until && a?.reason === b?.reason;
 }
 

@@ -94,7 +94,7 @@ function withoutKeys(
   return { ...body, metadata: { ...rest, ...left } };
 }
 
-export function withMetadata(
+function withMetadata(
   body: JsonObject,
   field: "labels" | "annotations",
   added: Readonly<Record<string, string>>,

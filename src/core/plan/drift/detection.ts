@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { Digest } from "../../base/digest.ts";
 import { memoize } from "../../base/memoize.ts";
 import { isCertainlyAdded } from "../../drift/certain-additions.ts";
@@ -6,10 +7,13 @@ import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { ownedText } from "../../drift/owned-text.ts";
 import { isAtomicEdit } from "../../drift/seen-edits.ts";
+import { appliedDigestOf, isSensitive } from "../../inputs/render-digest.ts";
 import { ownEntryOf } from "../../inventory/membership.ts";
+import type { Verification } from "../../inventory/receipts.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../object/live-object.ts";
+import { kindKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import type { VersionReadings } from "../../ownership/api-versions.ts";
 import { EMPTY_SET, type FieldSet, leavesOf, unionAll } from "../../ownership/fields/field-set.ts";
@@ -23,7 +27,6 @@ import type { Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { bodyToTry, guardBody, probeBody } from "../desired/request-body.ts";
 import type { DryRunAnswer, Look, ObjectMemory, ProbeAnswer, WriteRefusal } from "../model/look.ts";
-import { receiptKindOf } from "./receipt.ts";
 
 /** What one look found out about the drift of one live object. */
 export interface DriftDecision {
@@ -311,4 +314,27 @@ function otherVersionsOf(live: JsonObject): readonly string[] {
 
 function isSameState(object: JsonObject, live: JsonObject): boolean {
   return resourceVersionOf(object) === resourceVersionOf(live) && uidOf(object) === uidOf(live);
+}
+
+/** `keyed` if the object may hold secret or generated values. An earlier render is not at hand, so it counts as one that does. */
+function receiptKindOf({ manifest, live, memory }: ObjectCase): Verification["receipt"] {
+  const isSecret =
+    kindKey(manifest.id) === "Secret" ||
+    isSensitive(manifest.digest) ||
+    (manifest.rendering?.generated.length ?? 0) > 0 ||
+    (appliedDigestOf(live) ?? memory.appliedDigest ?? manifest.digest) !== manifest.digest;
+  return isSecret ? "keyed" : undefined;
+}
+
+/**
+ * An object gets no receipt while others hold some of its desired fields: their removal would not change the owned values. That
+ * lasts until it is verified with other values.
+ */
+export function learnReceiptKind(item: ObjectCase, drift: DriftDecision): Verification["receipt"] {
+  const { memory } = item;
+  const isPartlyOwned =
+    drift.letBe.length > 0 ||
+    drift.found.some(({ concerns, isRevertible }) => concerns !== "ownership" && !isRevertible) ||
+    (memory.receipt === "none" && dequal(memory.verified, drift.verified));
+  return isPartlyOwned ? "none" : receiptKindOf(item);
 }

@@ -9,7 +9,7 @@ import {
   resourceVersionOf,
   uidOf,
 } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey, type ObjectRef } from "../../object/object-id.ts";
+import { kindKey, type ObjectKey, type ObjectRef, parseObjectId } from "../../object/object-id.ts";
 import { findEarlier, selectOrphan, type World } from "../context/world.ts";
 import { findStackBlockers } from "../gates/stacks.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
@@ -22,7 +22,6 @@ import { findLiveDependents, type Orphan, waitForFinalizers } from "./dependents
 import { findPruneBrake } from "./limit.ts";
 import { askOnce, findSiblingUse, findUnheard } from "./siblings.ts";
 import { findSuccessors, withoutMoving } from "./successors.ts";
-import { findUnreadableHold, holdUnreadable } from "./unreadable.ts";
 import { findHeldBehind, findUnsettled } from "./unsettled.ts";
 import { findOrphanWaits, type Needs } from "./waits.ts";
 
@@ -284,4 +283,38 @@ function keptByCommit({ ref, object }: Omit<Orphan, "keep">, world: World): stri
 function keptBy(chosen: ChosenMode): string | undefined {
   if (chosen.mode === "enforce") return undefined;
   return `mode ${chosen.mode}${originText(chosen)} disables pruning`;
+}
+
+/** Why nothing may be pruned: an applied object cannot be read, so what it depends on is unknown. */
+function findUnreadableHold(world: World): string | undefined {
+  const [first] = world.select(selectUnreadable);
+  return first && `waits for ${first[0]}, which cannot be read (${first[1]}) and may depend on it`;
+}
+
+/** An orphan that cannot be read is not gone: it keeps its place in the status, and what is remembered about it. */
+function holdUnreadable(world: World): readonly OrphanPlan[] {
+  return [...world.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
+    const id = world.cases.has(key) ? undefined : parseObjectId(key);
+    if (id === undefined) return [];
+    const ownMode = world.look.memory.get(key)?.ownMode;
+    return [
+      {
+        // The API version is unknown, and only a step would need it.
+        ref: { id, apiVersion: "" },
+        action: "hold",
+        reason: `it cannot be read (${cause})`,
+        ...(ownMode === undefined ? {} : { ownMode }),
+        behind: [],
+        lookAgainAtMs: undefined,
+        step: undefined,
+      },
+    ];
+  });
+}
+
+function selectUnreadable(key: ObjectKey, { cases, look }: World): string | undefined {
+  const sighting = look.sightings.get(key);
+  if (sighting?.kind !== "unreadable") return undefined;
+  const wasApplied = look.members.has(key) || (cases.get(key)?.memory.uid ?? "") !== "";
+  return wasApplied ? sighting.reason : undefined;
 }

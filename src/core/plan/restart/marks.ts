@@ -21,8 +21,8 @@ import {
   isOtherThan,
   type LastApplied,
   type ObjectCase,
+  type RestartCase,
 } from "../desired/object-case.ts";
-import type { RestartCase } from "../desired/restart-case.ts";
 import type { NotedSources } from "../model/look.ts";
 import { phaseOfRollout } from "../result/phase.ts";
 import { findSource, type SeenSource } from "./sources.ts";

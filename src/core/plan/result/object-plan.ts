@@ -12,7 +12,7 @@ import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
 import { holdsSecrets, type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
 import { bodyToTry } from "../desired/request-body.ts";
-import { learnReceiptKind } from "../drift/receipt.ts";
+import { learnReceiptKind } from "../drift/detection.ts";
 import { isWritable } from "../drift/revert.ts";
 import type { Look, ObjectMemory, StackRules } from "../model/look.ts";
 import { modeIn } from "../model/mode.ts";
