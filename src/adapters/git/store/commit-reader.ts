@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../../core/base/errors.ts";
 import { plainFolder, type TreeEntry } from "../../../core/manifest/files/source-tree.ts";
-import { checkFileSize, editableText } from "../../files/folder-tree.ts";
+import { checkFileSize, editableText } from "../../files/folder-source.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 import { TreeReader } from "./tree-reader.ts";
