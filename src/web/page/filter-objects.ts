@@ -1,11 +1,9 @@
-/** The filter boxes of all stacks. */
-export interface Filters {
-  /** Applies what stands in them again, after objects came and went. */
-  readonly apply: () => void;
-}
-
-/** Shows, in each stack, the objects with all words of its filter box in their text. */
-export function startFilters(main: Element): Filters {
+/**
+ * Shows, in each stack, the objects with all words of its filter box in their text.
+ *
+ * @returns a function that filters again, after objects came and went.
+ */
+export function startFilters(main: Element): () => void {
   function apply(): void {
     for (const stack of main.querySelectorAll(".stack")) applyFilter(stack);
   }
@@ -16,7 +14,7 @@ export function startFilters(main: Element): Filters {
   document.documentElement.toggleAttribute("data-script-ready", true);
   // The browser may have kept what stood in them from before a reload.
   apply();
-  return { apply };
+  return apply;
 }
 
 function applyFilter(stack: Element): void {

@@ -10,8 +10,8 @@ function start(): void {
   const connection = document.getElementById("connection");
   if (main === null || connection === null) return;
   const ages = keepAges(Number(document.body.dataset["now"]));
-  const edges = startEdges(main);
-  const filters = startFilters(main);
+  const redrawEdges = startEdges(main);
+  const applyFilters = startFilters(main);
   followEvents({
     knownId: document.body.dataset["frame"] ?? "",
     connection,
@@ -23,8 +23,8 @@ function start(): void {
       ages.setNow(nowMs);
       patchMain(main, next);
       ages.tick();
-      filters.apply();
-      edges.redraw();
+      applyFilters();
+      redrawEdges();
     },
   });
 }

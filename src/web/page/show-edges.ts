@@ -1,13 +1,11 @@
 const SVG = "http://www.w3.org/2000/svg";
 
-/** The lines between an object and what it waits for. */
-export interface Edges {
-  /** Draws them again, after objects moved. */
-  readonly redraw: () => void;
-}
-
-/** Shows the edges of the object under the pointer, or else of the one with the focus. */
-export function startEdges(main: Element): Edges {
+/**
+ * Shows the edges of the object under the pointer, or else of the one with the focus.
+ *
+ * @returns a function that draws them again, after objects moved.
+ */
+export function startEdges(main: Element): () => void {
   let pointed: Element | null = null;
   let shown: Element | null = null;
   function redraw(): void {
@@ -35,7 +33,7 @@ export function startEdges(main: Element): Edges {
     main.addEventListener(type, () => requestAnimationFrame(redraw), { capture: true });
   }
   addEventListener("resize", redraw);
-  return { redraw };
+  return redraw;
 }
 
 function hideEdges(): void {

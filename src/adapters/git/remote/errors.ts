@@ -13,31 +13,25 @@ const DAMAGE = [Errors.InternalError, Errors.NotFoundError];
  */
 export function translateGitError(
   error: unknown,
-  remote: { readonly url: string; readonly mask: (text: string) => string },
+  { url, mask }: { readonly url: string; readonly mask: (text: string) => string },
 ): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
-  const said = remote.mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
+  const said = mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
   if (NOT_GIT.some((kind) => error instanceof kind)) {
     return new SourceError(
       "not-found",
-      `${remote.url}: the response is not from a Git server; check source.url: ${said}`,
+      `${url}: the response is not from a Git server; check source.url: ${said}`,
     );
   }
   if (error instanceof Errors.RemoteCapabilityError) {
-    return new SourceError(
-      "unsupported",
-      `${remote.url}: the server does not support shallow clones`,
-    );
+    return new SourceError("unsupported", `${url}: the server does not support shallow clones`);
   }
   if (DAMAGE.some((kind) => error instanceof kind)) {
     return new DamagedStoreError(said, { cause: error });
   }
   // The library makes a plain Error of what the server says before it breaks off (side band 3).
   if (error.constructor === Error && !("syscall" in error)) {
-    return new SourceError(
-      "unreachable",
-      `${remote.url}: the server aborted the transfer: ${said}`,
-    );
+    return new SourceError("unreachable", `${url}: the server aborted the transfer: ${said}`);
   }
   return error;
 }

@@ -145,12 +145,6 @@ function columnsOf({ stderr }: Outside): number {
   return stderr.isTerminal ? Math.min(COLUMNS_MAX, stderr.columns()) : COLUMNS_MAX;
 }
 
-/** The configuration of a demo, and its only stack. */
-interface DemoConfig {
-  readonly config: AgentConfig;
-  readonly stack: StackConfig;
-}
-
 /**
  * What the demo runs with: the embedded cluster and the example's repository, both in a folder of their own.
  *
@@ -162,7 +156,7 @@ export function demoConfig({
 }: {
   readonly folder: string;
   readonly podStartMs: number;
-}): DemoConfig {
+}): { readonly config: AgentConfig; readonly stack: StackConfig } {
   const written = {
     cluster: { name: "demo", connect: "embedded", embedded: { podStart: `${podStartMs}ms` } },
     agent: { workDir: folder },
