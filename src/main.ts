@@ -18,9 +18,13 @@ import { NO_REPORT_BRANCH, openLedger } from "./adapters/git/branches/report-bra
 import { openDemoStage } from "./adapters/git/example/demo-stage.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import { openSource, type SourceSurroundings } from "./adapters/git/source.ts";
+import {
+  chooseSurroundings,
+  openSource,
+  type SourceSurroundings,
+  seedExample,
+} from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
-import { chooseSurroundings, seedExample } from "./adapters/git/surroundings.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins } from "./adapters/kubernetes/credentials/cluster-pins.ts";
 import { chooseCredentials } from "./adapters/kubernetes/credentials/source.ts";

@@ -8,7 +8,7 @@ import { createSystemClock } from "../../../src/adapters/clock/system-clock.ts";
 import { EXAMPLE_MANIFESTS } from "../../../src/adapters/git/example/demo-stage.ts";
 import { commitEdit, seedRepository } from "../../../src/adapters/git/example/repository.ts";
 import { LocalRepository } from "../../../src/adapters/git/local/repository.ts";
-import { seedExample } from "../../../src/adapters/git/surroundings.ts";
+import { seedExample } from "../../../src/adapters/git/source.ts";
 import { ENVIRONMENT } from "../../real/environment.ts";
 import { readConfig } from "../../support/cli/config-text.ts";
 

@@ -1,8 +1,8 @@
 import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
 import type { ObjectRef } from "../../../core/object/object-id.ts";
+import { reportPaths } from "../../../core/report/plan.ts";
 import type { Line } from "../../terminal/line.ts";
 import { type Playing, tellUntil } from "./playing.ts";
-import { excerptReport, readReport, rowsNaming } from "./report.ts";
 
 const EDITOR = "kubectl-edit";
 
@@ -135,4 +135,36 @@ const WEB: ObjectRef = {
 async function readWebSpec({ stack }: Playing): Promise<JsonObject | undefined> {
   const seen = await stack.setup.ports.cluster.read(WEB);
   return seen.kind === "present" ? objectAt(seen.object, "spec") : undefined;
+}
+
+/** Between two looks at the ledger, in milliseconds. */
+const REPORT_LOOK_MS = 50;
+
+/** The report for people at the tip of the ledger, with the command that shows it. */
+interface ShownReport {
+  readonly command: string;
+  readonly text: string;
+}
+
+/** Waits until the report names a field manager; the deadline of the act ends it. */
+async function readReport(playing: Playing, manager: string): Promise<ShownReport> {
+  const { config, clusterName, ports } = playing.stack.setup;
+  const { branch, path } = config.reports;
+  const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
+  for (;;) {
+    const text = (await ports.ledger.readFiles([markdown])).get(markdown) ?? "";
+    if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
+    await playing.pause(REPORT_LOOK_MS);
+  }
+}
+
+/** What comes before the picture of the order, which only a forge can draw. */
+export function excerptReport(markdown: string): string {
+  const [text = ""] = markdown.split("\n## Order\n");
+  return text.trimEnd();
+}
+
+/** The rows of a report's tables that name somebody, without the rest. */
+export function rowsNaming(manager: string, markdown: string): readonly string[] {
+  return markdown.split("\n").filter((line) => line.startsWith("|") && line.includes(manager));
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { excerptReport, rowsNaming } from "../../../../../src/cli/commands/demo/report.ts";
+import { excerptReport, rowsNaming } from "../../../../../src/cli/commands/demo/drift-scenes.ts";
 
 const REPORT = `# Drift of example on demo
 
