@@ -1,3 +1,6 @@
+import type { JsonObject } from "../../core/object/json.ts";
+import { withoutStatus } from "../base/fields.ts";
+import { groupKind } from "../base/status-error.ts";
 import type { Schema } from "../schema/schema.ts";
 import { warningsOf } from "./admission/object-warnings.ts";
 import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
@@ -15,12 +18,12 @@ import {
   withDefaultClass,
   withFinalizer,
   withFirstGeneration,
-  withoutStatus,
 } from "./admission/preparation.ts";
 import { claimTemplateFaults } from "./apps/workload-checks.ts";
 import { fillBuiltIn } from "./defaults/built-in-defaults.ts";
 import { definitionNameFaults } from "./extensions/definition-checks.ts";
-import { makeStrategy, type Strategy } from "./model/resource.ts";
+import { STORAGE_CLASSES } from "./model/collections.ts";
+import { makeStrategy, type Strategy, type World } from "./model/resource.ts";
 import { allocateService, reallocateService } from "./network/allocation.ts";
 import { checkOf } from "./object-checks.ts";
 import type { ResourceRow } from "./resource-row.ts";
@@ -85,15 +88,14 @@ const withIngressClass = withDefaultClass({
 });
 
 const withStorageClass = withDefaultClass({
-  group: "storage.k8s.io",
-  plural: "storageclasses",
+  ...STORAGE_CLASSES,
   annotation: "storageclass.kubernetes.io/is-default-class",
   field: "storageClassName",
 });
 
 /** The strategy of a built-in kind: defaults by its type, and what is its own. */
 export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
-  const key = row.group === "" ? row.kind : `${row.kind}.${row.group}`;
+  const key = groupKind(row);
   return makeStrategy({
     setDefaults: (object) => fillBuiltIn(object, schema),
     prepareCreate: schema.properties.has("status") ? withoutStatus : (object) => object,
@@ -105,21 +107,15 @@ export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
   });
 }
 
-function prepareIngress(
-  ...[object, world]: Parameters<Strategy["prepareCreate"]>
-): ReturnType<Strategy["prepareCreate"]> {
+function prepareIngress(object: JsonObject, world: World): JsonObject {
   return withIngressClass(withoutStatus(object), world);
 }
 
-function prepareClaim(
-  ...[object, world]: Parameters<Strategy["prepareCreate"]>
-): ReturnType<Strategy["prepareCreate"]> {
+function prepareClaim(object: JsonObject, world: World): JsonObject {
   const classed = withStorageClass(withoutStatus(object), world);
   return withFinalizer("kubernetes.io/pvc-protection")(classed, world);
 }
 
-function preparePersistentVolume(
-  ...[object, world]: Parameters<Strategy["prepareCreate"]>
-): ReturnType<Strategy["prepareCreate"]> {
+function preparePersistentVolume(object: JsonObject, world: World): JsonObject {
   return withFinalizer("kubernetes.io/pv-protection")(prepareVolume(object, world), world);
 }

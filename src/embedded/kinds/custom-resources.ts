@@ -6,12 +6,14 @@ import {
   textAt,
   textsAt,
 } from "../../core/object/json.ts";
+import { withoutStatus } from "../base/fields.ts";
 import { schemaOfCrd } from "../schema/crd-schema.ts";
 import { decodeTyped } from "../schema/decoding/typed-decoder.ts";
 import { fillDefaults } from "../schema/default-values.ts";
 import type { Schema } from "../schema/schema.ts";
 import { checkValues } from "../schema/validation/object-checks.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
+import { isEstablished } from "./extensions/definition-checks.ts";
 import {
   makeStrategy,
   type Resource,
@@ -33,12 +35,6 @@ export function customResources(crd: JsonObject): readonly Resource[] {
   return versions
     .filter((version) => version["served"] === true)
     .map((version) => resourceOf(crd, version));
-}
-
-function isEstablished(crd: JsonObject): boolean {
-  return listAt(crd, "status", "conditions").some(
-    (each) => textAt(each, "type") === "Established" && textAt(each, "status") === "True",
-  );
 }
 
 function resourceOf(crd: JsonObject, version: JsonObject): Resource {
@@ -165,9 +161,4 @@ function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
   const metadata = objectAt(object, "metadata");
   if (type === undefined || metadata === undefined) return object;
   return { ...object, metadata: decodeTyped(metadata, type).object };
-}
-
-function withoutStatus(object: JsonObject): JsonObject {
-  const { status: _, ...rest } = object;
-  return rest;
 }

@@ -1,3 +1,5 @@
+import { compareUtf16 } from "../../core/base/text.ts";
+
 const VERSION = /^v(?<major>[1-9]\d*)(?:(?<stage>alpha|beta)(?<minor>[1-9]\d*))?$/;
 
 const STAGES = ["", "beta", "alpha"];
@@ -13,8 +15,7 @@ export function compareVersions(a: string, b: string): number {
     const difference = each - (ofB[index] ?? 0);
     if (difference !== 0) return difference;
   }
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
+  return compareUtf16(a, b);
 }
 
 /** Stage, then the newest first. */

@@ -1,11 +1,5 @@
 import { utf8Size } from "../../core/base/encoding.ts";
-import {
-  isJsonObject,
-  type JsonObject,
-  objectAt,
-  parseJson,
-  textAt,
-} from "../../core/object/json.ts";
+import { type JsonObject, objectAt, parseJson, textAt } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, type FieldSet, unionSets } from "../../core/ownership/fields/field-set.ts";
 import { goJsonText } from "../schema/scalars/go-text.ts";
@@ -27,7 +21,7 @@ export const KUBECTL_APPLIER = "kubectl";
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
  */
 export function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
-  const last = parseObject(annotationOf(live));
+  const last = objectAt(parseJson(annotationOf(live)));
   if (last === undefined || textAt(last, "apiVersion") !== apiVersionOf(resource)) return undefined;
   const { schema } = resource;
   if (findTypeFaults(last, schema, { isLive: false }).length > 0) return undefined;
@@ -64,9 +58,4 @@ function sizeOf(annotations: JsonObject): number {
     (sum, [name, value]) => sum + utf8Size(name) + utf8Size(typeof value === "string" ? value : ""),
     0,
   );
-}
-
-function parseObject(text: string): JsonObject | undefined {
-  const parsed = parseJson(text);
-  return isJsonObject(parsed) ? parsed : undefined;
 }

@@ -22,6 +22,7 @@ import {
 } from "./entries/field-manager.ts";
 import { type Endpoint, type TrackedResource, trackedPart } from "./tracked-resource.ts";
 import { type Comparison, compareValues } from "./values/comparison.ts";
+import { fieldPathOf } from "./values/field-path.ts";
 import { fitSet, ownedSet } from "./values/field-sets.ts";
 import { mergeValues } from "./values/merge.ts";
 import { pruneDropped } from "./values/pruning.ts";
@@ -192,11 +193,8 @@ const OF_METADATA = [
 
 /** What an entry never holds: what the server sets itself, and who the object is. */
 const NEVER_OWNED = fieldSetOf([
-  ...["apiVersion", "kind", "metadata"].map((name) => [{ kind: "field" as const, name }]),
-  ...OF_METADATA.map((name) => [
-    { kind: "field" as const, name: "metadata" },
-    { kind: "field" as const, name },
-  ]),
+  ...["apiVersion", "kind", "metadata"].map((name) => fieldPathOf(name)),
+  ...OF_METADATA.map((name) => fieldPathOf("metadata", name)),
 ]);
 
 /** The set without paths that nobody owns. Below `metadata` the rest stays. */

@@ -1,6 +1,13 @@
-import { isJsonObject, type JsonObject } from "../../core/object/json.ts";
+import type { JsonObject } from "../../core/object/json.ts";
 import { StatusError, tooLargeToStore } from "../base/status-error.ts";
-import type { Change, Collection, Listing, ObjectStore, Place } from "./object-store.ts";
+import {
+  type Change,
+  type Collection,
+  type Listing,
+  type ObjectStore,
+  type Place,
+  withRevision,
+} from "./object-store.ts";
 import { StateFile } from "./state-file.ts";
 import { stateChange, stateHeader, stateObject } from "./state-format.ts";
 import { type HistoryLimits, StoredCollection } from "./stored-collection.ts";
@@ -170,11 +177,6 @@ class Store implements ObjectStore {
     this.#collections.set(`${at.group}/${at.plural}`, found);
     return found;
   }
-}
-
-function withRevision(object: JsonObject, revision: number): JsonObject {
-  const metadata = isJsonObject(object["metadata"]) ? object["metadata"] : {};
-  return { ...object, metadata: { ...metadata, resourceVersion: String(revision) } };
 }
 
 function ignore(): void {}

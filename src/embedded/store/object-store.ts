@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../core/object/json.ts";
+import { withMetadata } from "../base/fields.ts";
 
 /** All objects of one kind, whatever the version in which they are read. */
 export interface Collection {
@@ -54,4 +55,8 @@ export interface ObjectStore {
   follow(listener: (change: Change) => void, collection?: Collection): () => void;
   /** Writes what is still to be written and closes the files. */
   close(): void;
+}
+
+export function withRevision(object: JsonObject, revision: number): JsonObject {
+  return withMetadata(object, { resourceVersion: String(revision) });
 }

@@ -1,3 +1,4 @@
+import { groupKind } from "../base/status-error.ts";
 import {
   AGE_COLUMN,
   ageCell,
@@ -34,14 +35,8 @@ const COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
 ]);
 
 /** All columns of `kubectl get` for a built-in kind, in order, also those of `-o wide`. */
-export function builtInColumns({
-  group,
-  kind,
-}: {
-  group: string;
-  kind: string;
-}): readonly Column[] {
-  return COLUMNS.get(group === "" ? kind : `${kind}.${group}`) ?? PLAIN_COLUMNS;
+export function builtInColumns(of: { group: string; kind: string }): readonly Column[] {
+  return COLUMNS.get(groupKind(of)) ?? PLAIN_COLUMNS;
 }
 
 const COUNTS = [

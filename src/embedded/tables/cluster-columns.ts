@@ -1,13 +1,12 @@
 import { compareText } from "../../core/base/text.ts";
 import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../core/object/json.ts";
+import { conditionOf, isConditionTrue } from "../base/conditions.ts";
 import {
   AGE_COLUMN,
   type Column,
   column,
-  conditionOf,
   countCell,
   countColumn,
-  isConditionTrue,
   NAME_COLUMN,
   textCell,
   wideColumn,

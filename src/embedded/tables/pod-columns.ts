@@ -7,14 +7,8 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
-import {
-  AGE_COLUMN,
-  type Column,
-  column,
-  isConditionTrue,
-  NAME_COLUMN,
-  wideColumn,
-} from "./cells/column.ts";
+import { isConditionTrue } from "../base/conditions.ts";
+import { AGE_COLUMN, type Column, column, NAME_COLUMN, wideColumn } from "./cells/column.ts";
 import { ageSince } from "./cells/human-duration.ts";
 
 /** Of `kubectl get pods`. */

@@ -7,13 +7,13 @@ import {
   textAt,
   valueAt,
 } from "../../core/object/json.ts";
+import { isConditionTrue } from "../base/conditions.ts";
 import {
   AGE_COLUMN,
   type Column,
   column,
   countCell,
   countColumn,
-  isConditionTrue,
   NAME_COLUMN,
   scalarText,
   textCell,

@@ -6,6 +6,8 @@ import {
   listAt,
   objectAt,
   textAt,
+  textsAt,
+  valueAt,
 } from "../../../core/object/json.ts";
 
 /** Field numbers of the messages. @see https://github.com/google/gnostic-models/blob/main/openapiv2/OpenAPIv2.proto */
@@ -100,16 +102,14 @@ function okResponse(): Buffer {
 }
 
 function schemaOf(schema: Json): Buffer {
-  const values = valueOf(schema, "additionalProperties");
+  const values = valueAt(schema, "additionalProperties");
   const items = objectAt(schema, "items");
   const properties = Object.entries(objectAt(schema, "properties") ?? {});
   const written = objectAt(schema, "default");
   return Buffer.concat([
     ...texts(schema),
     ...(written === undefined ? [] : [proto.message(SCHEMA.default, anyOf(written))]),
-    ...listAt(schema, "required").flatMap((each) =>
-      typeof each === "string" ? [proto.text(SCHEMA.required, each)] : [],
-    ),
+    ...textsAt(schema, "required").map((each) => proto.text(SCHEMA.required, each)),
     ...(isJsonObject(values)
       ? [proto.message(SCHEMA.values, proto.message(1, schemaOf(values)))]
       : []),
@@ -145,10 +145,6 @@ function texts(schema: Json): readonly Buffer[] {
 function typeOf(schema: Json): readonly Buffer[] {
   const type = textAt(schema, "type");
   return type === undefined ? [] : [proto.message(SCHEMA.type, proto.text(1, type))];
-}
-
-function valueOf(schema: Json, key: string): Json | undefined {
-  return isJsonObject(schema) && Object.hasOwn(schema, key) ? schema[key] : undefined;
 }
 
 /** Any value travels as YAML, which JSON is. */

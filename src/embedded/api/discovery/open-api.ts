@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { haveSameItems } from "../../../core/base/memoize.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -6,6 +7,8 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { groupResource } from "../../base/status-error.ts";
+import { CRDS } from "../../kinds/model/collections.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
 import type { ApiRequest } from "../http/api-request.ts";
 import { JSON_WANTED, parseAccept } from "../http/negotiation.ts";
@@ -65,15 +68,11 @@ export class OpenApi {
     const members = this.#world.catalogue.resources().filter((each) => pathOf(each) === path);
     if (members.length === 0) return undefined;
     const known = this.#groups.get(path);
-    if (known !== undefined && isSame(known.members, members)) return known.document;
+    if (known !== undefined && haveSameItems(known.members, members)) return known.document;
     const document = hashed(groupDocument(members, this.#world));
     this.#groups.set(path, { members, document });
     return document;
   }
-}
-
-function isSame(a: readonly Resource[], b: readonly Resource[]): boolean {
-  return a.length === b.length && a.every((each, index) => each === b[index]);
 }
 
 function groupPaths(resources: readonly Resource[]): readonly string[] {
@@ -134,12 +133,7 @@ function customTypeName({ group, version, kind }: Resource): string {
 
 /** The schema as it is written in the CRD, with its descriptions. */
 function customBody(resource: Resource, { store }: World, metadata: JsonObject): JsonObject {
-  const crd = store.get({
-    group: "apiextensions.k8s.io",
-    plural: "customresourcedefinitions",
-    namespace: "",
-    name: `${resource.plural}.${resource.group}`,
-  });
+  const crd = store.get({ ...CRDS, namespace: "", name: groupResource(resource) });
   const version = listAt(crd, "spec", "versions").find(
     (each) => textAt(each, "name") === resource.version,
   );

@@ -63,7 +63,7 @@ export class SchemaDocument {
     ]);
     const body: JsonObject = {
       ...this.#typeWords(schema),
-      ...(properties.length === 0 ? {} : { properties: objectOf(properties) }),
+      ...(properties.length === 0 ? {} : { properties: Object.fromEntries(properties) }),
       ...(schema.required.length === 0 ? {} : { required: schema.required }),
       ...(schema.values === undefined ? {} : { additionalProperties: this.#at(schema.values) }),
       ...(schema.items === undefined ? {} : { items: this.#at(schema.items) }),
@@ -88,10 +88,6 @@ function quantityWords(version: OpenApiVersion): JsonObject {
   return version === "v2"
     ? { type: "string" }
     : { oneOf: [{ type: "string" }, { type: "number" }] };
-}
-
-function objectOf(entries: readonly (readonly [string, Json])[]): JsonObject {
-  return Object.fromEntries(entries);
 }
 
 function portWords(version: OpenApiVersion): JsonObject {

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { groupBy } from "../../../core/base/group-by.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
 import { parseJsonBody } from "../../requests/body/parsed-body.ts";
 import type { KubernetesTypes } from "../../schema/kubernetes-types.ts";
@@ -55,7 +56,8 @@ export class ProtobufDecoder {
   #struct(message: Buffer, { schema, depth, row = schema.typeName }: Reading): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
     const names = this.#table.get(row) ?? new Map<number, string>();
-    const entries = [...grouped(message)].flatMap(([number, fields]): [string, Json][] => {
+    const groups = groupBy(readFields(message), (field) => field.number);
+    const entries = [...groups].flatMap(([number, fields]): [string, Json][] => {
       const name = names.get(number);
       const last = fields.at(-1);
       if (name?.startsWith(">") === true) {
@@ -111,16 +113,6 @@ interface Reading {
   readonly depth: number;
   /** The type whose field numbers count, when it is written in place in `schema`. */
   readonly row?: string;
-}
-
-function grouped(message: Buffer): ReadonlyMap<number, readonly WireField[]> {
-  const groups = new Map<number, WireField[]>();
-  for (const field of readFields(message)) {
-    const group = groups.get(field.number);
-    if (group === undefined) groups.set(field.number, [field]);
-    else group.push(field);
-  }
-  return groups;
 }
 
 function scalarOf(field: WireField, schema: Schema): Json | undefined {

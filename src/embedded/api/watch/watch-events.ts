@@ -1,5 +1,5 @@
-import { type JsonObject, objectAt } from "../../../core/object/json.ts";
-import type { Change } from "../../store/object-store.ts";
+import type { JsonObject } from "../../../core/object/json.ts";
+import { type Change, withRevision } from "../../store/object-store.ts";
 
 /** One line of a watch, before its object is brought into the form that the client asked for. */
 export interface WatchEvent {
@@ -24,12 +24,7 @@ export function eventOf(change: Change, { namespace, selects }: Watched): WatchE
   const is = change.kind !== "deleted" && selects(change.object);
   if (is) return { type: was ? "MODIFIED" : "ADDED", object: change.object };
   if (!was || change.before === undefined) return undefined;
-  return { type: "DELETED", object: atVersion(change.before, change.revision) };
-}
-
-function atVersion(object: JsonObject, revision: number): JsonObject {
-  const metadata = objectAt(object, "metadata");
-  return { ...object, metadata: { ...metadata, resourceVersion: String(revision) } };
+  return { type: "DELETED", object: withRevision(change.before, change.revision) };
 }
 
 /** What a line of a watch depends on, besides the change. */

@@ -8,17 +8,18 @@ import {
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
 import { groupOf } from "../../../core/object/object-id.ts";
+import { conditionsWith, type Finding } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { AUTOSCALERS, isOf } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { conditionsOf, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { definedOnly, orNone, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import { orNone, tell, type Write, writeStatus } from "../runtime/writes.ts";
 
 /**
  * Holds the targets of HorizontalPodAutoscalers within their bounds. There are no metrics here, and they say so.
@@ -73,13 +74,6 @@ function withinBounds(autoscaler: JsonObject, replicas: number): number {
   const lowest = numberAt(autoscaler, "spec", "minReplicas") ?? 1;
   const highest = numberAt(autoscaler, "spec", "maxReplicas") ?? replicas;
   return Math.min(Math.max(replicas, lowest), highest);
-}
-
-interface Finding {
-  readonly type: string;
-  readonly status: string;
-  readonly reason: string;
-  readonly message: string;
 }
 
 const ABLE: Finding = {
@@ -148,17 +142,7 @@ function report(
     view,
   }: { readonly have: number; readonly wanted: number | undefined; readonly view: ClusterView },
 ): readonly Write[] {
-  const conditions = findings.reduce<readonly JsonObject[]>(
-    (sofar, { type, status, reason, message }) =>
-      setCondition(sofar, {
-        type,
-        status,
-        lastTransitionTime: timeText(view.now),
-        reason,
-        message,
-      }),
-    conditionsOf(autoscaler),
-  );
+  const conditions = conditionsWith(autoscaler, findings, view.now);
   return writeStatus(
     autoscaler,
     definedOnly({

@@ -14,6 +14,7 @@ import {
   podTemplateOf,
   uidOf,
 } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
 import { DAEMON_SETS, isOf, NODES } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
@@ -30,16 +31,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import {
-  create,
-  definedOnly,
-  orNone,
-  remove,
-  tell,
-  type Write,
-  warn,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 import { portionOf } from "./deployment-spec.ts";
 
 const HASH = "controller-revision-hash";

@@ -1,5 +1,6 @@
 import { isJsonEqual, type JsonObject, numberAt, objectAt } from "../../../core/object/json.ts";
 import { annotationOf, idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly, withAnnotations } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { DEPLOYMENTS, isOf, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
@@ -12,15 +13,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import {
-  create,
-  definedOnly,
-  remove,
-  replace,
-  tell,
-  type Write,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { create, remove, replace, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import {
   countIn,
   currentAnnotations,
@@ -38,6 +31,7 @@ import {
 } from "./deployment-replica-sets.ts";
 import { deploymentSpecOf } from "./deployment-spec.ts";
 import {
+  allSets,
   createdCondition,
   type DeploymentFacts,
   deploymentStatus,
@@ -181,8 +175,7 @@ function syncCurrent({ deployment, spec, sets }: DeploymentFacts): readonly Writ
  * are only marked; the rollout goes on with the new number.
  */
 function resize({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
-  const all = [...sets.old, ...(sets.current === undefined ? [] : [sets.current])];
-  const active = all.filter((each) => replicasOf(each) > 0);
+  const active = allSets(sets).filter((each) => replicasOf(each) > 0);
   if (active.every((each) => isSizedFor(each, spec.replicas))) return [];
   const [only] = active;
   if (active.length === 1 && only !== undefined) {
@@ -193,7 +186,7 @@ function resize({ deployment, spec, sets }: DeploymentFacts): readonly Write[] {
   }
   return active
     .filter((each) => !isSizedFor(each, spec.replicas))
-    .map((each) => replace(annotated(each, sizeAnnotations(spec))));
+    .map((each) => replace(withAnnotations(each, sizeAnnotations(spec))));
 }
 
 /** Another number of replicas for a ReplicaSet, with the Event that tells it. */
@@ -203,7 +196,7 @@ function scaleTo(
   { replicaSet, replicas }: Scaling,
 ): readonly Write[] {
   const from = replicasOf(replicaSet);
-  const next = annotated(replicaSet, size);
+  const next = withAnnotations(replicaSet, size);
   return [
     replace({ ...next, spec: { ...objectAt(next, "spec"), replicas } }),
     ...(from === replicas
@@ -234,14 +227,9 @@ function writeDeployment(
   if (revision === undefined || annotationOf(deployment, REVISION) === revision) {
     return writeStatus(deployment, status);
   }
-  const next = annotated(deployment, { [REVISION]: revision });
+  const next = withAnnotations(deployment, { [REVISION]: revision });
   const object = { ...next, status: definedOnly(status) };
   return [{ kind: "update", object, subresource: "status" }];
-}
-
-function annotated(object: JsonObject, more: JsonObject): JsonObject {
-  const annotations = { ...objectAt(object, "metadata", "annotations"), ...more };
-  return { ...object, metadata: { ...objectAt(object, "metadata"), annotations } };
 }
 
 function scaledEvent(

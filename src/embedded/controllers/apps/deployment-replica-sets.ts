@@ -6,10 +6,10 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../../core/object/live-object.ts";
+import { definedOnly, withMetadata } from "../../base/fields.ts";
 import { someOf } from "../pods/pod-control.ts";
 import { templateHash } from "../pods/revision-history.ts";
 import { controlledBy } from "../runtime/owner-reference.ts";
-import { definedOnly } from "../runtime/writes.ts";
 import type { DeploymentSpec } from "./deployment-spec.ts";
 
 export const REVISION = "deployment.kubernetes.io/revision";
@@ -87,7 +87,7 @@ export function newReplicaSet(
       replicas,
       minReadySeconds: spec.minReadySeconds === 0 ? undefined : spec.minReadySeconds,
       selector: { ...selector, matchLabels },
-      template: { ...template, metadata: { ...objectAt(template, "metadata"), labels } },
+      template: withMetadata(template, { labels }),
     }),
   };
 }

@@ -1,8 +1,9 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { idOf } from "../../../core/object/live-object.ts";
+import { conditionOf, conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
-import { conditionsOf, findCondition, keepTransition } from "../runtime/conditions.ts";
-import { definedOnly, orNone } from "../runtime/writes.ts";
+import { orNone } from "../runtime/writes.ts";
 import { countIn, type ReplicaSets, replicasOf, sum } from "./deployment-replica-sets.ts";
 import type { DeploymentSpec } from "./deployment-spec.ts";
 
@@ -59,7 +60,7 @@ export function createdCondition(facts: DeploymentFacts, name: string): Conditio
 /** How long until the rollout is late, if it does not get on; `undefined` when it is done, late or has no deadline. */
 export function untilDeadline(facts: DeploymentFacts): number | undefined {
   const { deployment, spec, now } = facts;
-  const condition = findCondition(conditionsOf(deployment), "Progressing");
+  const condition = conditionOf(deployment, "Progressing");
   const reason = textAt(condition, "reason");
   const since = countsFrom(condition, facts);
   if (spec.deadlineSeconds === undefined || since === undefined || spec.isPaused) return undefined;
@@ -160,7 +161,7 @@ function progressStep(
 /** What keeps the present ReplicaSet, or else an older one, from making pods. */
 function failureStep(conditions: Conditions, { sets, now }: DeploymentFacts): Conditions {
   const failure = [...(sets.current === undefined ? [] : [sets.current]), ...sets.old]
-    .map((each) => findCondition(conditionsOf(each), "ReplicaFailure"))
+    .map((each) => conditionOf(each, "ReplicaFailure"))
     .find((each) => each !== undefined);
   if (failure === undefined) {
     return conditions.filter((each) => textAt(each, "type") !== "ReplicaFailure");
@@ -232,6 +233,6 @@ function countsFrom(
   return movedAt === undefined ? undefined : Math.max(movedAt, runsSince);
 }
 
-function allSets({ current, old }: ReplicaSets): readonly JsonObject[] {
+export function allSets({ current, old }: ReplicaSets): readonly JsonObject[] {
   return current === undefined ? old : [...old, current];
 }

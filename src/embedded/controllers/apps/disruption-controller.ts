@@ -7,6 +7,7 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
+import { conditionsOf, setCondition } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import {
   DEPLOYMENTS,
@@ -19,7 +20,6 @@ import {
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import { isFinished, isReady } from "../pods/pod-facts.ts";
-import { conditionsOf, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,

@@ -1,5 +1,7 @@
+import { compareUtf16 } from "../../../core/base/text.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { annotationOf, idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
@@ -15,7 +17,6 @@ import {
   restartsOf,
   untilAvailable,
 } from "../pods/pod-facts.ts";
-import { conditionsOf, findCondition, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
@@ -158,7 +159,7 @@ export function inScaleDownOrder(pods: readonly JsonObject[]): readonly JsonObje
     const found = ranksOf(a)
       .map((rank, index) => rank - (ranksB[index] ?? 0))
       .find((difference) => difference !== 0);
-    return found ?? newerFirst(createdAt(a), createdAt(b));
+    return found ?? compareUtf16(createdAt(b), createdAt(a));
   });
 }
 
@@ -176,14 +177,9 @@ function ranksOf(pod: JsonObject): readonly number[] {
 
 function readySince(pod: JsonObject): string {
   if (!isReady(pod)) return "";
-  return textAt(findCondition(conditionsOf(pod), "Ready"), "lastTransitionTime") ?? "";
+  return textAt(conditionOf(pod, "Ready"), "lastTransitionTime") ?? "";
 }
 
 function createdAt(pod: JsonObject): string {
   return textAt(pod, "metadata", "creationTimestamp") ?? "";
-}
-
-function newerFirst(a: string, b: string): number {
-  if (a === b) return 0;
-  return a > b ? -1 : 1;
 }

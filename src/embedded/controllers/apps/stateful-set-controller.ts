@@ -13,6 +13,8 @@ import {
   podTemplateOf,
   uidOf,
 } from "../../../core/object/live-object.ts";
+import { conditionsOf } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
@@ -25,7 +27,6 @@ import {
   templateOfRevision,
   trimHistory,
 } from "../pods/revision-history.ts";
-import { conditionsOf } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
@@ -33,16 +34,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import {
-  create,
-  definedOnly,
-  orNone,
-  remove,
-  tell,
-  type Write,
-  warn,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 const STYLE = { hashLabel: "controller.kubernetes.io/hash" };
 

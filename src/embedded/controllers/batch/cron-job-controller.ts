@@ -1,8 +1,9 @@
 import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
+import { isConditionTrue } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { CRON_JOBS } from "../../kinds/model/collections.ts";
-import { isTrue } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
@@ -10,7 +11,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { controlledBy, isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import { create, definedOnly, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
+import { create, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import { type CronSchedule, parseCronSchedule } from "./cron-schedule.ts";
 import { isJobFinished } from "./job-facts.ts";
 
@@ -140,8 +141,8 @@ function referenceTo(job: JsonObject): JsonObject {
 }
 
 function removeOldJobs(cronJob: JsonObject, jobs: readonly JsonObject[]): readonly Write[] {
-  const succeeded = jobs.filter((each) => isTrue(each, "Complete"));
-  const failed = jobs.filter((each) => isTrue(each, "Failed"));
+  const succeeded = jobs.filter((each) => isConditionTrue(each, "Complete"));
+  const failed = jobs.filter((each) => isConditionTrue(each, "Failed"));
   const successesMax = numberAt(cronJob, "spec", "successfulJobsHistoryLimit") ?? 3;
   const failuresMax = numberAt(cronJob, "spec", "failedJobsHistoryLimit") ?? 1;
   const excess = [

@@ -5,11 +5,17 @@ import {
   podTemplateOf,
   resourceVersionOf,
 } from "../../../core/object/live-object.ts";
+import {
+  conditionOf,
+  conditionsOf,
+  findCondition,
+  isConditionTrue,
+  setCondition,
+} from "../../base/conditions.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
 import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
-import { conditionsOf, findCondition, isTrue, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
@@ -79,8 +85,8 @@ function releaseOrphans(place: Place, view: ClusterView): readonly Write[] {
 function expire(job: JsonObject, now: number): Decision {
   const seconds = numberAt(job, "spec", "ttlSecondsAfterFinished");
   if (seconds === undefined) return SETTLED;
-  const type = isTrue(job, "Complete") ? "Complete" : "Failed";
-  const ended = timeOf(textAt(findCondition(conditionsOf(job), type), "lastTransitionTime"));
+  const type = isConditionTrue(job, "Complete") ? "Complete" : "Failed";
+  const ended = timeOf(textAt(conditionOf(job, type), "lastTransitionTime"));
   const wait = (ended ?? now) + seconds * 1000 - now;
   if (wait > 0) return { writes: [], againMs: wait };
   return { writes: [remove(job, { propagationPolicy: "Foreground" })] };
@@ -148,7 +154,7 @@ function endJob(facts: JobFacts, counts: JobCounts, ending: JobEnding): readonly
 }
 
 function suspend({ job, active }: JobFacts): readonly Write[] {
-  const isNews = !isTrue(job, "Suspended");
+  const isNews = !isConditionTrue(job, "Suspended");
   return [
     ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
     ...(isNews ? [tell(job, "Suspended", "Job suspended")] : []),
@@ -158,7 +164,8 @@ function suspend({ job, active }: JobFacts): readonly Write[] {
 function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] {
   const conditions = conditionsOf(job);
   const isKnown = findCondition(conditions, "Suspended") !== undefined;
-  if (isTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended)) return conditions;
+  if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended))
+    return conditions;
   return setCondition(conditions, {
     type: "Suspended",
     status: isSuspended ? "True" : "False",

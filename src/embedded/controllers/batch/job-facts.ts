@@ -7,12 +7,13 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { isConditionTrue } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-facts.ts";
-import { isTrue } from "../runtime/conditions.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { isControlledBy } from "../runtime/owner-reference.ts";
-import { definedOnly, orNone } from "../runtime/writes.ts";
+import { orNone } from "../runtime/writes.ts";
 
 /** Keeps a finished pod until its Job has counted it. */
 export const TRACKING = "batch.kubernetes.io/job-tracking";
@@ -60,7 +61,7 @@ function uncountedOf(job: JsonObject, field: string): readonly string[] {
 }
 
 export function isJobFinished(job: JsonObject): boolean {
-  return isTrue(job, "Complete") || isTrue(job, "Failed");
+  return isConditionTrue(job, "Complete") || isConditionTrue(job, "Failed");
 }
 
 export function isTracked(pod: JsonObject): boolean {

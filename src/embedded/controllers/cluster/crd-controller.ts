@@ -1,17 +1,18 @@
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
+import { definedOnly, withMetadata } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { CRDS, isOf } from "../../kinds/model/collections.ts";
 import { CRD_CLEANUP } from "../../requests/delete/deletion-rules.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { conditionsOf, findCondition, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { definedOnly, remove, type Write, writeStatus } from "../runtime/writes.ts";
+import { remove, type Write, writeStatus } from "../runtime/writes.ts";
 
 /** So many instances are deleted at once. */
 const BURST = 200;
@@ -91,7 +92,7 @@ function cleanUp(crd: JsonObject, view: ClusterView): readonly Write[] {
   const plural = textAt(crd, "spec", "names", "plural") ?? "";
   const instances = view.list({ group, plural });
   if (instances.length === 0) return finished(crd, view.now);
-  const reason = textAt(findCondition(conditionsOf(crd), "Terminating"), "reason");
+  const reason = textAt(conditionOf(crd, "Terminating"), "reason");
   if (reason !== "InstanceDeletionInProgress") {
     return terminating(crd, view.now, {
       status: "True",
@@ -107,7 +108,7 @@ function cleanUp(crd: JsonObject, view: ClusterView): readonly Write[] {
 
 /** The object has no instances any more: its finalizer goes, and so does it. */
 function finished(crd: JsonObject, now: number): readonly Write[] {
-  const reason = textAt(findCondition(conditionsOf(crd), "Terminating"), "reason");
+  const reason = textAt(conditionOf(crd, "Terminating"), "reason");
   if (reason !== "InstanceDeletionCompleted") {
     return terminating(crd, now, {
       status: "False",
@@ -116,7 +117,7 @@ function finished(crd: JsonObject, now: number): readonly Write[] {
     });
   }
   const finalizers = listAt(crd, "metadata", "finalizers").filter((each) => each !== CRD_CLEANUP);
-  const object = { ...crd, metadata: { ...objectAt(crd, "metadata"), finalizers } };
+  const object = withMetadata(crd, { finalizers });
   return [{ kind: "update", object, subresource: "status" }];
 }
 

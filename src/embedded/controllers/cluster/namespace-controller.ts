@@ -1,10 +1,9 @@
+import { uniqueBy } from "../../../core/base/collections.ts";
 import { type JsonObject, listAt, objectAt } from "../../../core/object/json.ts";
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
-import { timeText } from "../../base/time-text.ts";
+import { conditionsWith, type Finding } from "../../base/conditions.ts";
 import { CONFIG_MAPS, isOf, NAMESPACES, SERVICE_ACCOUNTS } from "../../kinds/model/collections.ts";
-import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { conditionsOf, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
@@ -95,7 +94,7 @@ function empty(namespace: JsonObject, view: ClusterView): Decision {
 }
 
 function contentOf(namespace: string, view: ClusterView): readonly Remaining[] {
-  return oncePerCollection(view.resources())
+  return uniqueBy(view.resources(), (each) => `${each.group}/${each.plural}`)
     .filter((each) => each.isNamespaced && each.verbs.includes("delete"))
     .map(({ group, plural }) => ({
       group,
@@ -103,16 +102,6 @@ function contentOf(namespace: string, view: ClusterView): readonly Remaining[] {
       objects: view.list({ group, plural }, namespace),
     }))
     .filter(({ objects }) => objects.length > 0);
-}
-
-/** The kinds that are served, each in one of its versions, in the order in which they were. */
-function oncePerCollection(resources: readonly Resource[]): readonly Resource[] {
-  const first = new Map<string, Resource>();
-  for (const each of resources) {
-    const key = `${each.group}/${each.plural}`;
-    if (!first.has(key)) first.set(key, each);
-  }
-  return [...first.values()];
 }
 
 /** The objects of one kind that are still in a namespace. */
@@ -128,30 +117,14 @@ function contentConditions(
   remaining: readonly Remaining[],
   now: number,
 ): readonly JsonObject[] {
-  return [
+  const findings = [
     FINE.discovery,
     FINE.versions,
     FINE.deletion,
-    remaining.length === 0 ? FINE.content : someRemain(remaining),
+    someRemain(remaining),
     finalizerCondition(remaining),
-  ].reduce<readonly JsonObject[]>(
-    (sofar, { type, status, reason, message }) =>
-      setCondition(sofar, {
-        type,
-        status,
-        lastTransitionTime: timeText(now),
-        reason,
-        message,
-      }),
-    conditionsOf(namespace),
-  );
-}
-
-interface Finding {
-  readonly type: string;
-  readonly status: "True" | "False";
-  readonly reason: string;
-  readonly message: string;
+  ];
+  return conditionsWith(namespace, findings, now);
 }
 
 const FINE = {
@@ -166,10 +139,6 @@ const FINE = {
   deletion: fine("NamespaceDeletionContentFailure", {
     reason: "ContentDeleted",
     message: "All content successfully deleted, may be waiting on finalization",
-  }),
-  content: fine("NamespaceContentRemaining", {
-    reason: "ContentRemoved",
-    message: "All content successfully removed",
   }),
   finalizers: fine("NamespaceFinalizersRemaining", {
     reason: "ContentHasNoFinalizers",

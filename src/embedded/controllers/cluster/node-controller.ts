@@ -6,9 +6,9 @@ import {
   textAt,
   valueAt,
 } from "../../../core/object/json.ts";
+import { conditionsOf, isConditionTrue } from "../../base/conditions.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, NODES } from "../../kinds/model/collections.ts";
-import { conditionsOf, isTrue } from "../runtime/conditions.ts";
 import { type Controller, SETTLED } from "../runtime/controller.ts";
 import { mergePatch, writeStatus } from "../runtime/writes.ts";
 
@@ -54,7 +54,7 @@ function taintsFor(node: JsonObject, time: string): readonly Json[] {
   const isCordoned = valueAt(node, "spec", "unschedulable") === true;
   const kept = taints.filter((each) => {
     const key = textAt(each, "key");
-    if (key === NOT_READY) return !isTrue(node, "Ready");
+    if (key === NOT_READY) return !isConditionTrue(node, "Ready");
     return key !== UNSCHEDULABLE || isCordoned;
   });
   const isMarked = kept.some((each) => textAt(each, "key") === UNSCHEDULABLE);

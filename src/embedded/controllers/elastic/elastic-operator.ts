@@ -7,6 +7,7 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, labelOf, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { DEPLOYMENTS, isOf, PODS, SERVICES, STATEFUL_SETS } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import { hasLabels, isReady } from "../pods/pod-facts.ts";
@@ -17,15 +18,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import {
-  create,
-  definedOnly,
-  mergePatch,
-  remove,
-  tell,
-  type Write,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { create, mergePatch, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import {
   ELASTIC_PRODUCTS,
   type ElasticProduct,

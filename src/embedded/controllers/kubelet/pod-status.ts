@@ -4,14 +4,15 @@ import {
   type Json,
   type JsonObject,
   listAt,
+  numberAt,
   objectAt,
   textAt,
   valueAt,
 } from "../../../core/object/json.ts";
 import { generationOf } from "../../../core/object/live-object.ts";
+import { conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
-import { conditionsOf, findCondition, keepTransition } from "../runtime/conditions.ts";
-import { definedOnly } from "../runtime/writes.ts";
 
 /** The containers of a pod, each with its last status. */
 export function containersOf(
@@ -101,8 +102,7 @@ function phaseOf(
 }
 
 function exitCodeOf(status: JsonObject): number | undefined {
-  const code = valueAt(status, "state", "terminated", "exitCode");
-  return typeof code === "number" ? code : undefined;
+  return numberAt(status, "state", "terminated", "exitCode");
 }
 
 /** An init container is through when it ended well; a sidecar when it runs. */
@@ -222,8 +222,7 @@ export function crashed(
 }
 
 export function restartCount(container: Container): number {
-  const count = container.last?.["restartCount"];
-  return typeof count === "number" ? count : 0;
+  return numberAt(container.last, "restartCount") ?? 0;
 }
 
 function common(container: Container): JsonObject {

@@ -1,3 +1,4 @@
+import { groupBy } from "../../../core/base/group-by.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -10,6 +11,7 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, labelOf, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
 import { isHeadless } from "../../kinds/network/service-fields.ts";
@@ -23,7 +25,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import { create, definedOnly, remove, replace, type Write } from "../runtime/writes.ts";
+import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
 
@@ -195,11 +197,8 @@ const ADDRESSES_MAX = 1_000;
 
 /** The Endpoints of a Service: a subset for each set of ports. Pods that are going away are in none. */
 function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
-  const groups = new Map<string, ServicePod[]>();
-  for (const pod of pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX)) {
-    const key = canonicalText(pod.ports);
-    groups.set(key, [...(groups.get(key) ?? []), pod]);
-  }
+  const listed = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
+  const groups = groupBy(listed, (pod) => canonicalText(pod.ports));
   const subsets = [...groups.values()].map((group) => {
     const ready = group.filter((each) => each.isReady).map(addressOf);
     const waiting = group.filter((each) => !each.isReady).map(addressOf);

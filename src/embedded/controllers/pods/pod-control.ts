@@ -1,7 +1,8 @@
 import { type JsonObject, listAt, objectAt } from "../../../core/object/json.ts";
 import { idOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { controlledBy } from "../runtime/owner-reference.ts";
-import { definedOnly, remove, tell, type Write } from "../runtime/writes.ts";
+import { remove, tell, type Write } from "../runtime/writes.ts";
 
 /** What a pod gets beyond its template. */
 interface PodExtras {

@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
+import { conditionOf, isConditionTrue } from "../../base/conditions.ts";
 import { timeOf } from "../../base/time-text.ts";
-import { conditionsOf, findCondition, isTrue } from "../runtime/conditions.ts";
 
 /** Neither finished nor being deleted: the pods that count. */
 export function isActive(pod: JsonObject): boolean {
@@ -14,14 +14,14 @@ export function isFinished(pod: JsonObject): boolean {
 }
 
 export function isReady(pod: JsonObject): boolean {
-  return isTrue(pod, "Ready");
+  return isConditionTrue(pod, "Ready");
 }
 
 /** When a ready pod becomes available: ready for `minReadySeconds`. `undefined` when it is not ready. */
 function availableAt(pod: JsonObject, minReadySeconds: number): number | undefined {
   if (!isReady(pod)) return undefined;
   if (minReadySeconds === 0) return 0;
-  const since = textAt(findCondition(conditionsOf(pod), "Ready"), "lastTransitionTime");
+  const since = textAt(conditionOf(pod, "Ready"), "lastTransitionTime");
   return (timeOf(since) ?? 0) + minReadySeconds * 1000;
 }
 

@@ -7,9 +7,10 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { idOf, podTemplateOf, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledBy, isControlledBy } from "../runtime/owner-reference.ts";
-import { create, definedOnly, remove, replace, type Write } from "../runtime/writes.ts";
+import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */
 export interface RevisionHistory {

@@ -7,18 +7,19 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { generationOf, idOf, isTerminating } from "../../../core/object/live-object.ts";
+import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { isOf, NODES, PODS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { conditionsOf, findCondition, setCondition } from "../runtime/conditions.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { definedOnly, tell, warn, writeStatus } from "../runtime/writes.ts";
+import { tell, warn, writeStatus } from "../runtime/writes.ts";
 import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-facts.ts";
 
 /**
@@ -48,7 +49,7 @@ function decide(place: Place, view: ClusterView): Decision {
     const text = `Successfully assigned ${place.namespace}/${place.name} to ${found.name}`;
     return { writes: [{ kind: "bind", pod, node: found.name }, tell(pod, "Scheduled", text)] };
   }
-  const condition = findCondition(conditionsOf(pod), "PodScheduled");
+  const condition = conditionOf(pod, "PodScheduled");
   if (textAt(condition, "message") === found.message) return SETTLED;
   const next = definedOnly({
     type: "PodScheduled",

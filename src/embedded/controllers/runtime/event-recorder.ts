@@ -1,11 +1,12 @@
 import { type JsonObject, numberAt, textAt } from "../../../core/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { EVENTS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
 import { type Api, executeWrite, type ObjectWrite } from "./write-executor.ts";
-import { definedOnly, type EventText } from "./writes.ts";
+import type { EventText } from "./writes.ts";
 
 /** Who tells an Event. */
 interface EventSource {

@@ -1,3 +1,4 @@
+import { uniqueBy } from "../../../core/base/collections.ts";
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import type { Collection, ObjectStore } from "../../store/object-store.ts";
@@ -44,8 +45,7 @@ export function objectsOf(
   store: ObjectStore,
   collections: readonly Collection[],
 ): readonly { readonly collection: Collection; readonly object: JsonObject }[] {
-  const once = new Map(collections.map((each) => [`${each.group}/${each.plural}`, each]));
-  return [...once.values()].flatMap((collection) =>
+  return uniqueBy(collections, (each) => `${each.group}/${each.plural}`).flatMap((collection) =>
     store.list(collection).items.map((object) => ({ collection, object })),
   );
 }

@@ -1,4 +1,5 @@
 import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
+import { definedOnly } from "../../base/fields.ts";
 
 /** What an Event says. */
 export interface EventText {
@@ -66,15 +67,6 @@ export function warn(about: JsonObject, reason: string, message: string): Write 
 /** A count as Go leaves it out of JSON when it is zero. */
 export function orNone(count: number): number | undefined {
   return count === 0 ? undefined : count;
-}
-
-/** Without the fields that are `undefined`. */
-export function definedOnly(
-  fields: Readonly<Record<string, JsonObject[string] | undefined>>,
-): JsonObject {
-  return Object.fromEntries(
-    Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
-  );
 }
 
 function eventWrite(about: JsonObject, event: EventText): Write {

@@ -1,5 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { annotationOf, idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { definedOnly } from "../../base/fields.ts";
 import { timeOf } from "../../base/time-text.ts";
 import {
   isOf,
@@ -18,15 +19,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
-import {
-  create,
-  definedOnly,
-  mergePatch,
-  tell,
-  type Write,
-  warn,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { create, mergePatch, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 const PROTECTION = "kubernetes.io/pvc-protection";
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";

@@ -6,10 +6,11 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { withAnnotations, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { forbidden } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { TEMPLATE_GENERATION } from "../defaults/object-defaults.ts";
-import { VOLUME_CLAIMS } from "../model/collections.ts";
+import { STORAGE_CLASSES, VOLUME_CLAIMS } from "../model/collections.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { Strategy, World } from "../model/resource.ts";
 
@@ -17,19 +18,12 @@ type Prepare = Strategy["prepareCreate"];
 
 const NOT_READY: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
 
-/** New objects have no status yet, whatever was sent. */
-export function withoutStatus(object: JsonObject): JsonObject {
-  const { status: _, ...rest } = object;
-  return rest;
-}
-
 /** A finalizer that keeps an object while it is used. */
 export function withFinalizer(name: string): Prepare {
   return (object) => {
     const finalizers = listAt(object, "metadata", "finalizers");
     if (finalizers.includes(name)) return object;
-    const metadata = { ...objectAt(object, "metadata"), finalizers: [...finalizers, name] };
-    return { ...object, metadata };
+    return withMetadata(object, { finalizers: [...finalizers, name] });
   };
 }
 
@@ -99,14 +93,12 @@ export function prepareNode(object: JsonObject): JsonObject {
 
 /** These count from 1, and no change moves the count. */
 export function withFirstGeneration(object: JsonObject): JsonObject {
-  return { ...object, metadata: { ...objectAt(object, "metadata"), generation: 1 } };
+  return withMetadata(object, { generation: 1 });
 }
 
 export function keepGeneration(next: JsonObject, live: JsonObject): JsonObject {
   const generation = objectAt(live, "metadata")?.["generation"];
-  return generation === undefined
-    ? next
-    : { ...next, metadata: { ...objectAt(next, "metadata"), generation } };
+  return generation === undefined ? next : withMetadata(next, { generation });
 }
 
 export function prepareDaemonSet(object: JsonObject): JsonObject {
@@ -124,11 +116,7 @@ export function keepTemplateGeneration(next: JsonObject, live: JsonObject): Json
 }
 
 function withTemplateGeneration(object: JsonObject, count: number): JsonObject {
-  const annotations = {
-    ...objectAt(object, "metadata", "annotations"),
-    [TEMPLATE_GENERATION]: String(count),
-  };
-  return { ...object, metadata: { ...objectAt(object, "metadata"), annotations } };
+  return withAnnotations(object, { [TEMPLATE_GENERATION]: String(count) });
 }
 
 /** By name where the times are equal. */
@@ -146,7 +134,7 @@ function newestFirst(a: JsonObject, b: JsonObject): number {
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-labels
  */
 export function prepareJob(written: JsonObject): JsonObject {
-  const { status: _, ...job } = written;
+  const job = withoutStatus(written);
   const spec = objectAt(job, "spec") ?? {};
   if (spec["manualSelector"] === true) return job;
   const uid = textAt(job, "metadata", "uid") ?? "";
@@ -197,7 +185,7 @@ export function admitClaimUpdate(next: JsonObject, live: JsonObject, world: Worl
   const isBound = textAt(live, "status", "phase") === "Bound";
   if (!isBound || sizeOf(next) <= sizeOf(live)) return next;
   const name = textAt(live, "spec", "storageClassName") ?? "";
-  const place = { group: "storage.k8s.io", plural: "storageclasses", namespace: "", name };
+  const place = { ...STORAGE_CLASSES, namespace: "", name };
   if (objectAt(world.store.get(place))?.["allowVolumeExpansion"] === true) return next;
   throw forbidden(VOLUME_CLAIMS, {
     name: textAt(live, "metadata", "name") ?? "",

@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { quantityNanos, quantityText } from "../model/quantity.ts";
@@ -96,19 +97,15 @@ function filledValue(value: Json, schema: Schema): Json {
   const { values } = schema;
   if (values === undefined) return value;
   if (values.format === "quantity") return amountsInMilli(value);
-  return Object.fromEntries(
-    Object.entries(value).map(([key, each]) => [key, filledValue(each, values)]),
-  );
+  return mapFields(value, (each) => filledValue(each, values));
 }
 
 /** Amounts of resources have no parts smaller than a thousandth. */
 function amountsInMilli(amounts: JsonObject): JsonObject {
-  return Object.fromEntries(
-    Object.entries(amounts).map(([name, amount]) => {
-      const isTiny = typeof amount === "string" && /[nu]$/.test(amount);
-      return [name, isTiny ? quantityText(quantityNanos(amount), MILLI_NANOS) : amount];
-    }),
-  );
+  return mapFields(amounts, (amount) => {
+    const isTiny = typeof amount === "string" && /[nu]$/.test(amount);
+    return isTiny ? quantityText(quantityNanos(amount), MILLI_NANOS) : amount;
+  });
 }
 
 type Rule = (value: JsonObject) => JsonObject;

@@ -7,6 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { withMetadata } from "../../base/fields.ts";
 import { WITH_ADDRESS } from "../network/service-fields.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
@@ -32,7 +33,7 @@ export function daemonSetDefaults(object: JsonObject): JsonObject {
     [TEMPLATE_GENERATION]: "0",
     ...objectAt(object, "metadata", "annotations"),
   };
-  return { ...object, metadata: { ...objectAt(object, "metadata"), annotations } };
+  return withMetadata(object, { annotations });
 }
 
 /** A Job's labels are those of its pods when it has none. */
@@ -69,7 +70,7 @@ export function namespaceDefaults(object: JsonObject): JsonObject {
   const name = textAt(object, "metadata", "name") ?? "";
   if (name === "") return object;
   const labels = { ...objectAt(object, "metadata", "labels"), "kubernetes.io/metadata.name": name };
-  return { ...object, metadata: { ...objectAt(object, "metadata"), labels } };
+  return withMetadata(object, { labels });
 }
 
 export function networkPolicySpecDefaults(spec: JsonObject): JsonObject {

@@ -222,13 +222,16 @@ const FIXED = ["group", "names.plural", "scope", "names.kind"];
 
 /** A CRD whose names are taken keeps them. */
 export function definitionUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
-  const isEstablished = listAt(live, "status", "conditions").some(
-    (each) => textAt(each, "type") === "Established" && textAt(each, "status") === "True",
-  );
-  if (!isEstablished) return [];
+  if (!isEstablished(live)) return [];
   return FIXED.flatMap((path) => {
     const value = valueAt(next, "spec", ...path.split("."));
     const isSame = isJsonEqual(value, valueAt(live, "spec", ...path.split(".")));
     return isSame ? [] : [invalid(`spec.${path}`, value ?? "", "field is immutable")];
   });
+}
+
+export function isEstablished(crd: JsonObject): boolean {
+  return listAt(crd, "status", "conditions").some(
+    (each) => textAt(each, "type") === "Established" && textAt(each, "status") === "True",
+  );
 }

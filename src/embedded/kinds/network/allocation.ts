@@ -1,6 +1,5 @@
 import {
   isJsonEqual,
-  isJsonObject,
   type JsonObject,
   listAt,
   numberAt,
@@ -8,7 +7,9 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid } from "../../base/fault.ts";
+import { definedOnly, withoutStatus } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
+import { SERVICES } from "../model/collections.ts";
 import type { World } from "../model/resource.ts";
 import { itemFaults } from "../syntax/field-checks.ts";
 import { addressFault, freeAddress, freeNodePort, nodePortFault } from "./pools.ts";
@@ -25,8 +26,7 @@ import {
 
 /** Gives a new Service its address and ports. What it asks for itself is judged by `serviceFaults`. */
 export function allocateService(service: JsonObject, world: World): JsonObject {
-  const { status: _, ...rest } = service;
-  return withPorts(withAddress(rest, world), { world, isShared: true });
+  return withPorts(withAddress(withoutStatus(service), world), { world, isShared: true });
 }
 
 /** Keeps what a Service was given when an update leaves it out, and takes back what its type has no use for. */
@@ -107,7 +107,7 @@ function withOneAddress(next: JsonObject, live: JsonObject): JsonObject {
   if (isListSame && !isOneSame) {
     return {
       ...next,
-      spec: { ...spec, ...defined({ clusterIP, clusterIPs: clusterIP && [clusterIP] }) },
+      spec: { ...spec, ...definedOnly({ clusterIP, clusterIPs: clusterIP && [clusterIP] }) },
     };
   }
   return isOneSame && clusterIPs === undefined ? { ...next, spec } : next;
@@ -119,7 +119,7 @@ function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
   const was = objectAt(live, "spec") ?? {};
   const isAsked = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
   const address = isAsked ? {} : { clusterIP: was["clusterIP"], clusterIPs: was["clusterIPs"] };
-  return { ...next, spec: { ...spec, ...defined(address), ...keptPorts(next, live) } };
+  return { ...next, spec: { ...spec, ...definedOnly(address), ...keptPorts(next, live) } };
 }
 
 function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
@@ -137,7 +137,7 @@ function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
   const health = objectAt(live, "spec")?.["healthCheckNodePort"];
   const isHealthKept =
     hasHealthPort(next) && objectAt(next, "spec")?.["healthCheckNodePort"] === undefined;
-  return { ports, ...(isHealthKept ? defined({ healthCheckNodePort: health }) : {}) };
+  return { ports, ...(isHealthKept ? definedOnly({ healthCheckNodePort: health }) : {}) };
 }
 
 /** A Service that changes its type loses what only the old type has, unless it asks for something else. */
@@ -161,16 +161,12 @@ const TYPE_BOUND: readonly (readonly [(service: JsonObject) => boolean, readonly
     ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
   ],
   [hasHealthPort, ["healthCheckNodePort"]],
-  [isOpenOutside, ["externalTrafficPolicy"]],
+  [mayHaveNodePorts, ["externalTrafficPolicy"]],
   [isBalanced, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
 ];
 
 function isBalanced(service: JsonObject): boolean {
   return serviceType(service) === "LoadBalancer";
-}
-
-function isOpenOutside(service: JsonObject): boolean {
-  return isBalanced(service) || serviceType(service) === "NodePort";
 }
 
 function releasedPorts(next: JsonObject, live: JsonObject): JsonObject {
@@ -180,13 +176,6 @@ function releasedPorts(next: JsonObject, live: JsonObject): JsonObject {
     nodePort === undefined || was.has(nodePort) ? port : { ...port, nodePort },
   );
   return ports.length === 0 ? {} : { ports };
-}
-
-function defined(values: Readonly<Record<string, JsonObject[string] | undefined>>): JsonObject {
-  const fields = Object.entries(values).flatMap(([field, value]) =>
-    value === undefined ? [] : [[field, value] as const],
-  );
-  return Object.fromEntries(fields);
 }
 
 /** Everything that is wrong with a Service. What it asks to be given is looked at before the rest, as the server does it. */
@@ -223,9 +212,7 @@ function takenFaults(service: JsonObject, spec: JsonObject, world: World): reado
 
 function othersOf(service: JsonObject, world: World): readonly JsonObject[] {
   const key = keyOf(service);
-  return world.store
-    .list({ group: "", plural: "services" })
-    .items.filter((each) => isJsonObject(each) && keyOf(each) !== key);
+  return world.store.list(SERVICES).items.filter((each) => keyOf(each) !== key);
 }
 
 function keyOf(service: JsonObject): string {

@@ -1,4 +1,4 @@
-import { isJsonEqual, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../../core/object/json.ts";
 import {
   EMPTY_SET,
   type FieldNode,
@@ -77,17 +77,13 @@ function differFields(before: TypedValue, after: TypedValue): readonly Changed[]
   if (schema === undefined) return [];
   const gone = Object.keys(live).filter((name) => !Object.hasOwn(next, name));
   return [...Object.keys(next), ...gone].flatMap((name) => {
-    const [was, is] = [own(live, name), own(next, name)];
+    const [was, is] = [valueAt(live, name), valueAt(next, name)];
     if (was === is) return [];
     const difference = differ(was, is, fieldTypeOf(schema, name).schema);
     return difference === SAME
       ? []
       : [{ element: { kind: "field", name }, text: `f:${name}`, difference }];
   });
-}
-
-function own(fields: JsonObject, name: string): Json | undefined {
-  return Object.hasOwn(fields, name) ? fields[name] : undefined;
 }
 
 function schemaOf(typed: TypedValue): Schema | undefined {

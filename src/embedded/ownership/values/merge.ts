@@ -1,4 +1,5 @@
-import { isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { groupBy } from "../../../core/base/group-by.ts";
+import { isJsonObject, type Json, type JsonObject, valueAt } from "../../../core/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
 
@@ -34,7 +35,7 @@ function holds(typed: TypedValue): boolean {
 
 function mergeFields(live: JsonObject, config: JsonObject, schema: Schema): JsonObject {
   const changed = Object.entries(config).map(([name, value]): readonly [string, Json] => {
-    const was = Object.hasOwn(live, name) ? live[name] : undefined;
+    const was = valueAt(live, name);
     return [name, was === undefined ? value : merge(was, value, fieldTypeOf(schema, name).schema)];
   });
   return { ...live, ...Object.fromEntries(changed) };
@@ -59,7 +60,7 @@ interface MergeOptions {
  * The others that both have are passed over; they come with the configuration. The rest of the configuration is the end.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
-  const before = groupItems(live, options.list);
+  const before = groupBy(live, (item) => textOf(item, options.list));
   const wanted = config.map((item) => ({ item, text: textOf(item, options.list) }));
   const own = new Set(wanted.map(({ text }) => text));
   const shared = wanted.flatMap(({ text }, index) => (before.has(text) ? [index] : []));
@@ -87,17 +88,6 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
   }
   takeUntil(wanted.length);
   return merged;
-}
-
-function groupItems(items: readonly Json[], list: Schema): ReadonlyMap<string, readonly Json[]> {
-  const groups = new Map<string, Json[]>();
-  for (const item of items) {
-    const text = textOf(item, list);
-    const group = groups.get(text) ?? [];
-    group.push(item);
-    groups.set(text, group);
-  }
-  return groups;
 }
 
 /** Items that may not stand in the list are told apart by nothing. */

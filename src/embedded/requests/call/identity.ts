@@ -1,5 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
-import { badRequest, conflict, type StatusError } from "../../base/status-error.ts";
+import { badRequest, conflict, groupResource, type StatusError } from "../../base/status-error.ts";
 import type { ObjectCall } from "./object-call.ts";
 
 /**
@@ -68,7 +68,6 @@ export function missingUid({ resource, name }: ObjectCall, uid: string): StatusE
 /** Where the real server would keep the object; it says so in the message. */
 function storageKey({ resource, namespace, name }: ObjectCall): string {
   const { group, plural, isCustom, isNamespaced } = resource;
-  const whole = group === "" ? plural : `${plural}.${group}`;
-  const folder = isCustom ? `${group}/${plural}` : (FOLDERS.get(whole) ?? plural);
+  const folder = isCustom ? `${group}/${plural}` : (FOLDERS.get(groupResource(resource)) ?? plural);
   return ["/registry", folder, ...(isNamespaced ? [namespace] : []), name].join("/");
 }

@@ -8,6 +8,7 @@ import {
   textsAt,
 } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
+import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
@@ -117,10 +118,6 @@ function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonO
   if (next.join() === held.join()) return live;
   const { finalizers: _, ...metadata } = objectAt(live, "metadata") ?? {};
   return { ...live, metadata: next.length === 0 ? metadata : { ...metadata, finalizers: next } };
-}
-
-function withMetadata(object: JsonObject, more: JsonObject): JsonObject {
-  return { ...object, metadata: { ...objectAt(object, "metadata"), ...more } };
 }
 
 /** Kinds of which a delete answers with the object, not with a `Status`. */

@@ -8,6 +8,7 @@ import {
   textsAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, required } from "../../base/fault.ts";
+import { onlyFields } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
@@ -199,12 +200,7 @@ function faultsOfOwner(owner: JsonObject): readonly Fault[] {
 
 /** With the fields in the order of the server's type, in which a message shows them. */
 function inOrder(owner: JsonObject): JsonObject {
-  return Object.fromEntries(
-    FIELDS.flatMap((field) => {
-      const value = owner[field];
-      return value === undefined ? [] : [[field, value]];
-    }),
-  );
+  return onlyFields(owner, FIELDS);
 }
 
 function fault(field: string, value: string, detail: string): Fault {

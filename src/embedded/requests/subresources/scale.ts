@@ -1,5 +1,6 @@
 import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { onlyFields, withMetadata } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { internalError, methodNotAllowed, serverFault } from "../../base/status-error.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
@@ -112,12 +113,7 @@ function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   return {
     kind: "Scale",
     apiVersion: "autoscaling/v1",
-    metadata: Object.fromEntries(
-      fields.flatMap((field) => {
-        const value = metadata[field];
-        return value === undefined ? [] : [[field, value]];
-      }),
-    ),
+    metadata: onlyFields(metadata, fields),
     spec: wanted === 0 ? {} : { replicas: wanted },
     status: { replicas: actual, ...(selector === "" ? {} : { selector }) },
   };
@@ -213,5 +209,5 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
 /** The object as based on the version that a scale names, or on the live one when it names none. */
 function basedOn(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;
-  return { ...live, metadata: { ...objectAt(live, "metadata"), resourceVersion } };
+  return withMetadata(live, { resourceVersion });
 }

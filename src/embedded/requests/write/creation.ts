@@ -1,5 +1,6 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
+import { withMetadata } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
@@ -152,7 +153,7 @@ function generatedName(
 
 function withGeneration(object: JsonObject, { strategy }: Resource): JsonObject {
   if (strategy.generation === "none") return object;
-  return { ...object, metadata: { ...objectAt(object, "metadata"), generation: 1 } };
+  return withMetadata(object, { generation: 1 });
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
 import type { Fault } from "../../base/fault.ts";
+import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
 import type { Resource, Strategy, World } from "../../kinds/model/resource.ts";
@@ -111,7 +112,7 @@ function asOfStatus(fault: Fault): Fault {
 function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
   const managedFields = valueAt(metadata, "managedFields");
   if (!isJsonEqual(managedFields, [])) return filled;
-  return { ...filled, metadata: { ...objectAt(filled, "metadata"), managedFields: [] } };
+  return withMetadata(filled, { managedFields: [] });
 }
 
 /** @throws {StatusError} 409 when the object is based on another version than the live one. */
@@ -143,12 +144,7 @@ function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   );
   const forced = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
   const { generation: _generation, ...rest } = metadata;
-  const own = Object.fromEntries(
-    [...kept, ...forced].flatMap((field) => {
-      const value = was[field];
-      return value === undefined ? [] : [[field, value]];
-    }),
-  );
+  const own = onlyFields(was, [...kept, ...forced]);
   return { ...next, metadata: { ...rest, ...own } };
 }
 
@@ -212,7 +208,7 @@ function nextGeneration(
 ): JsonObject {
   if (call.subresource === "status" || !isNewState(next, live, call.resource)) return next;
   const generation = (numberAt(live, "metadata", "generation") ?? 0) + 1;
-  return { ...next, metadata: { ...objectAt(next, "metadata"), generation } };
+  return withMetadata(next, { generation });
 }
 
 function isNewState(next: JsonObject, live: JsonObject, resource: Resource): boolean {
@@ -227,9 +223,7 @@ function isNewState(next: JsonObject, live: JsonObject, resource: Resource): boo
 
 function wantedState(object: JsonObject, hasStatus: boolean): JsonObject {
   const { apiVersion: _version, kind: _kind, metadata: _metadata, ...state } = object;
-  if (!hasStatus) return state;
-  const { status: _status, ...wanted } = state;
-  return wanted;
+  return hasStatus ? withoutStatus(state) : state;
 }
 
 function annotationsOf(object: JsonObject): JsonObject {

@@ -3,10 +3,10 @@ import {
   isJsonObject,
   type JsonObject,
   listAt,
-  objectAt,
   textAt,
   textsAt,
 } from "../../../core/object/json.ts";
+import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import { withinTime } from "../../kinds/model/time-limit.ts";
@@ -66,7 +66,7 @@ export function dedupeOwners(object: JsonObject): Written {
   if (repeated.length === 0) return { object, warnings: [] };
   const uids = [...new Set(repeated)].join(", ");
   return {
-    object: { ...object, metadata: { ...objectAt(object, "metadata"), ownerReferences: kept } },
+    object: withMetadata(object, { ownerReferences: kept }),
     warnings: [
       `.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
     ],

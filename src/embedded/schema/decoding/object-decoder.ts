@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
 import { childPath } from "../child-path.ts";
 import { isNothing } from "../default-values.ts";
 import type { Schema } from "../schema.ts";
@@ -61,12 +62,7 @@ interface Walk {
 }
 
 function pruneObject(object: JsonObject, walk: Walk): JsonObject {
-  return Object.fromEntries(
-    Object.entries(object).flatMap(([name, value]) => {
-      const kept = pruneField(name, value, walk);
-      return kept === undefined ? [] : [[name, kept]];
-    }),
-  );
+  return mapFields(object, (value, name) => pruneField(name, value, walk));
 }
 
 /** @returns `undefined` for a field that goes. */

@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
 import { childPath } from "../child-path.ts";
 import { loadKubernetesTypes } from "../kubernetes-types.ts";
 import type { Schema } from "../schema.ts";
@@ -90,13 +91,10 @@ function decodeMapping(value: Json, walk: Walk): Json | undefined {
   }
   const { values } = schema;
   if (values === undefined) return decodeStruct(value, walk);
-  return Object.fromEntries(
-    Object.entries(value).map(([key, each]) => {
-      const inner = { ...place, path: `${place.path}.${key}` };
-      const read = decodeValue(each, { schema: values, place: inner, findings });
-      return [key, read ?? zeroOf(values)];
-    }),
-  );
+  return mapFields(value, (each, key) => {
+    const inner = { ...place, path: `${place.path}.${key}` };
+    return decodeValue(each, { schema: values, place: inner, findings }) ?? zeroOf(values);
+  });
 }
 
 function decodeList(value: Json, { schema, place, findings }: Walk): Json | undefined {

@@ -75,9 +75,9 @@ export function withoutHtml(jsonText: string): string {
 function sortedText(value: Json): string {
   if (isJsonList(value)) return `[${value.map(sortedText).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
-  const members = Object.entries(value)
-    .toSorted(([a], [b]) => compareText(a, b))
-    .map(([name, member]) => `${JSON.stringify(name)}:${sortedText(member)}`);
+  const members = sortedEntries(value).map(
+    ([name, member]) => `${JSON.stringify(name)}:${sortedText(member)}`,
+  );
   return `{${members.join(",")}}`;
 }
 

@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
+import { mapFields } from "../../base/fields.ts";
 import { badRequest, internalError, type StatusError } from "../../base/status-error.ts";
 import { goText, goTypeName } from "../scalars/go-text.ts";
 
@@ -10,20 +11,14 @@ export const PATCH_DIRECTIVE = "$patch";
  * @returns `undefined` when the value itself is such an object.
  */
 export function stripDirectives(value: Json): Json | undefined {
-  if (isJsonList(value)) {
-    return value.flatMap((item) => {
-      const kept = stripDirectives(item);
-      return kept === undefined ? [] : [kept];
-    });
-  }
+  if (isJsonList(value)) return stripItems(value);
   if (!isJsonObject(value)) return value;
   if (Object.hasOwn(value, PATCH_DIRECTIVE)) return undefined;
-  return Object.fromEntries(
-    Object.entries(value).flatMap(([key, each]) => {
-      const kept = each === null ? undefined : stripDirectives(each);
-      return kept === undefined ? [] : [[key, kept]];
-    }),
-  );
+  return mapFields(value, (each) => (each === null ? undefined : stripDirectives(each)));
+}
+
+export function stripItems(items: readonly Json[]): readonly Json[] {
+  return items.map((item) => stripDirectives(item)).filter((item) => item !== undefined);
 }
 
 /** A patch that the server cannot carry out. It calls most of these an error of its own: 500 without a reason. */

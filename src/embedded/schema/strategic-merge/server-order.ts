@@ -1,3 +1,4 @@
+import { addTo } from "../../../core/base/group-by.ts";
 import {
   canonicalText,
   isJsonObject,
@@ -37,11 +38,7 @@ function afterDeletes(
 ): { readonly memory: readonly Json[]; readonly length: number } {
   const places = new Map<string, number[]>();
   for (const [index, item] of live.entries()) {
-    if (!isJsonObject(item)) continue;
-    const text = keyTextOf(item, mergeKey);
-    const known = places.get(text);
-    if (known === undefined) places.set(text, [index]);
-    else known.push(index);
+    if (isJsonObject(item)) addTo(places, keyTextOf(item, mergeKey), index);
   }
   const gone = new Set<number>();
   const behind: Json[] = [];

@@ -13,6 +13,7 @@ import {
   brokenPatch,
   PATCH_DIRECTIVE,
   stripDirectives,
+  stripItems,
 } from "./directives.ts";
 import { mergeItems } from "./list-merge.ts";
 import { checkOrder, orderItems } from "./list-order.ts";
@@ -127,10 +128,7 @@ function mergedList(
 ): readonly Json[] {
   if (patch === undefined) return live ?? [];
   if (live !== undefined) return mergeList(live, patch, field);
-  return patch.flatMap((item) => {
-    const kept = stripDirectives(item);
-    return kept === undefined ? [] : [kept];
-  });
+  return stripItems(patch);
 }
 
 /** Takes the values of `$deleteFromPrimitiveList/…` out of a list. Anything but two lists is passed over. */

@@ -7,6 +7,7 @@ import {
   listAt,
 } from "../../../core/object/json.ts";
 import type { Fault } from "../../base/fault.ts";
+import { onlyFields } from "../../base/fields.ts";
 import { childPath } from "../child-path.ts";
 import type { Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";
@@ -141,13 +142,7 @@ function ownFaults(list: readonly Json[], schema: Schema, path: string): readonl
 }
 
 function keysOf(item: Json, mapKeys: readonly string[]): JsonObject {
-  if (!isJsonObject(item)) return {};
-  return Object.fromEntries(
-    mapKeys.flatMap((key) => {
-      const value = item[key];
-      return value === undefined ? [] : [[key, value]];
-    }),
-  );
+  return isJsonObject(item) ? onlyFields(item, mapKeys) : {};
 }
 
 function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {

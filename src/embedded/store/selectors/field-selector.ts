@@ -1,5 +1,5 @@
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../../../core/object/json.ts";
-import { badRequest } from "../../base/status-error.ts";
+import { badRequest, groupKind } from "../../base/status-error.ts";
 
 /** One demand on a field of an object. */
 interface FieldRequirement {
@@ -146,7 +146,7 @@ const LABELS: ReadonlyMap<string, Readonly<Record<string, ReadField>>> = new Map
  */
 function fieldLabelsOf(owner: FieldOwner): FieldLabels {
   if (owner.isCustom) return customLabels(owner);
-  const name = owner.group === "" ? owner.kind : `${owner.kind}.${owner.group}`;
+  const name = groupKind(owner);
   const own = LABELS.get(name);
   if (own === undefined) return { fields: mapOf(METADATA), refusal: refuseMetadataOnly };
   return { fields: mapOf(own), refusal: name === "Job.batch" ? refuseOfJob : refuse };

@@ -1,11 +1,4 @@
-import {
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  listAt,
-  numberAt,
-  textAt,
-} from "../../../core/object/json.ts";
+import { type Json, type JsonObject, numberAt, textAt } from "../../../core/object/json.ts";
 import { ageSince } from "./human-duration.ts";
 
 /** One column of `kubectl get`. */
@@ -69,15 +62,4 @@ export function someOf(
   if (texts.length === 0) return otherwise;
   const shown = texts.slice(0, max).join(",");
   return texts.length > max ? `${shown} + ${String(texts.length - max)} more...` : shown;
-}
-
-/** A condition of an object's status, `undefined` when it has none of this type. */
-export function conditionOf(object: JsonObject, type: string): JsonObject | undefined {
-  return listAt(object, "status", "conditions")
-    .filter(isJsonObject)
-    .find((condition) => textAt(condition, "type") === type);
-}
-
-export function isConditionTrue(object: JsonObject, type: string): boolean {
-  return textAt(conditionOf(object, type), "status") === "True";
 }

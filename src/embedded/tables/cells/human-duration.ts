@@ -4,41 +4,23 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
+const SECONDS: Unit = { ms: SECOND, sign: "s" };
+const MINUTES: Unit = { ms: MINUTE, sign: "m" };
+const HOURS: Unit = { ms: HOUR, sign: "h" };
+const DAYS: Unit = { ms: DAY, sign: "d" };
+const YEARS: Unit = { ms: YEAR, sign: "y" };
+
 /** A length of time is shown with the two units of the first row that it is shorter than; the second one only when it is not 0. */
 const ROWS: readonly { readonly below: number; readonly units: readonly Unit[] }[] = [
-  { below: 2 * MINUTE, units: [{ ms: SECOND, sign: "s" }] },
-  {
-    below: 10 * MINUTE,
-    units: [
-      { ms: MINUTE, sign: "m" },
-      { ms: SECOND, sign: "s" },
-    ],
-  },
-  { below: 3 * HOUR, units: [{ ms: MINUTE, sign: "m" }] },
-  {
-    below: 8 * HOUR,
-    units: [
-      { ms: HOUR, sign: "h" },
-      { ms: MINUTE, sign: "m" },
-    ],
-  },
-  { below: 2 * DAY, units: [{ ms: HOUR, sign: "h" }] },
-  {
-    below: 8 * DAY,
-    units: [
-      { ms: DAY, sign: "d" },
-      { ms: HOUR, sign: "h" },
-    ],
-  },
-  { below: 2 * YEAR, units: [{ ms: DAY, sign: "d" }] },
-  {
-    below: 8 * YEAR,
-    units: [
-      { ms: YEAR, sign: "y" },
-      { ms: DAY, sign: "d" },
-    ],
-  },
-  { below: Number.POSITIVE_INFINITY, units: [{ ms: YEAR, sign: "y" }] },
+  { below: 2 * MINUTE, units: [SECONDS] },
+  { below: 10 * MINUTE, units: [MINUTES, SECONDS] },
+  { below: 3 * HOUR, units: [MINUTES] },
+  { below: 8 * HOUR, units: [HOURS, MINUTES] },
+  { below: 2 * DAY, units: [HOURS] },
+  { below: 8 * DAY, units: [DAYS, HOURS] },
+  { below: 2 * YEAR, units: [DAYS] },
+  { below: 8 * YEAR, units: [YEARS, DAYS] },
+  { below: Number.POSITIVE_INFINITY, units: [YEARS] },
 ];
 
 interface Unit {

@@ -1,4 +1,5 @@
-import { isJsonList, isJsonObject, type Json } from "../../../core/object/json.ts";
+import { compareUtf16 } from "../../../core/base/text.ts";
+import { isJsonList, isJsonObject, type Json, valueAt } from "../../../core/object/json.ts";
 
 /** One step of a JSON path. */
 type PathStep =
@@ -141,7 +142,7 @@ export function findByPath(value: Json, steps: readonly PathStep[]): readonly Js
 
 function follow(value: Json, step: PathStep): readonly Json[] {
   if (step.kind === "field") {
-    const child = isJsonObject(value) && Object.hasOwn(value, step.name) ? value[step.name] : null;
+    const child = valueAt(value, step.name);
     return child === null || child === undefined ? [] : [child];
   }
   if (step.kind === "all" && isJsonObject(value)) return Object.values(value);
@@ -176,8 +177,7 @@ function compareValues(a: Json, b: Json): number | undefined {
   if (typeof a === "number" && typeof b === "number") return a - b;
   if (typeof a === "boolean" && typeof b === "boolean") return Number(a) - Number(b);
   if (typeof a !== "string" || typeof b !== "string") return undefined;
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
+  return compareUtf16(a, b);
 }
 
 function isTrue(

@@ -1,8 +1,14 @@
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../core/object/json.ts";
+import { timeText } from "./time-text.ts";
 
 /** The conditions in an object's status. */
 export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {
   return listAt(object, "status", "conditions").filter(isJsonObject);
+}
+
+/** A condition of an object's status, `undefined` when it has none of this type. */
+export function conditionOf(object: JsonObject | undefined, type: string): JsonObject | undefined {
+  return findCondition(conditionsOf(object), type);
 }
 
 export function findCondition(
@@ -13,8 +19,8 @@ export function findCondition(
 }
 
 /** Whether the status of an object says `True` for a condition. */
-export function isTrue(object: JsonObject | undefined, type: string): boolean {
-  return textAt(findCondition(conditionsOf(object), type), "status") === "True";
+export function isConditionTrue(object: JsonObject | undefined, type: string): boolean {
+  return textAt(conditionOf(object, type), "status") === "True";
 }
 
 /** Puts a condition in the place of the one with its type, or at the end. Keeps `lastTransitionTime` when the status stays. */
@@ -34,4 +40,31 @@ export function keepTransition(old: JsonObject | undefined, condition: JsonObjec
   const kept = old?.["lastTransitionTime"];
   if (kept === undefined || old?.["status"] !== condition["status"]) return condition;
   return { ...condition, lastTransitionTime: kept };
+}
+
+export interface Finding {
+  readonly type: string;
+  readonly status: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The conditions of an object after `findings`, which were made at `now`. */
+export function conditionsWith(
+  object: JsonObject,
+  findings: readonly Finding[],
+  now: number,
+): readonly JsonObject[] {
+  const lastTransitionTime = timeText(now);
+  return findings
+    .map(
+      ({ type, status, reason, message }): JsonObject => ({
+        type,
+        status,
+        lastTransitionTime,
+        reason,
+        message,
+      }),
+    )
+    .reduce(setCondition, conditionsOf(object));
 }
