@@ -1,5 +1,5 @@
 import { randomInt, randomUUID } from "node:crypto";
-import { type JsonObject, textAt } from "../core/object/json.ts";
+import type { JsonObject } from "../core/object/json.ts";
 import { keepCredentials } from "./api/credentials/credentials.ts";
 import { type ClusterAddress, writeKubeconfig } from "./api/credentials/kubeconfig.ts";
 import { startApiServer } from "./api/server.ts";
@@ -7,9 +7,9 @@ import { StatusError } from "./base/status-error.ts";
 import { startControllers } from "./controllers/controller-manager.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { systemTimers } from "./controllers/runtime/timers.ts";
+import { executeWrite } from "./controllers/runtime/write-executor.ts";
 import { openCatalogue } from "./kinds/catalogue.ts";
 import type { World } from "./kinds/model/resource.ts";
-import type { ObjectCall } from "./requests/call/object-call.ts";
 import { answerCall } from "./requests/dispatch.ts";
 import { openStore } from "./store/memory-store.ts";
 import type { ObjectStore } from "./store/object-store.ts";
@@ -177,34 +177,8 @@ function priorityClass(
 
 function ensure(object: JsonObject, world: World): void {
   try {
-    create(object, world);
+    executeWrite({ kind: "create", object }, USER_AGENT, { world, answer: answerCall });
   } catch (error) {
     if (!(error instanceof StatusError) || error.code !== 409) throw error;
   }
-}
-
-function create(object: JsonObject, world: World): void {
-  const { resource, namespace } = placeOf(object, world);
-  answerCall(
-    {
-      verb: "create",
-      resource,
-      namespace,
-      name: "",
-      subresource: "",
-      query: new URLSearchParams(),
-      contentType: "application/json",
-      body: JSON.stringify(object),
-      userAgent: USER_AGENT,
-    },
-    world,
-  );
-}
-
-function placeOf(object: JsonObject, world: World): Pick<ObjectCall, "resource" | "namespace"> {
-  const [version = "", group = ""] = (textAt(object, "apiVersion") ?? "").split("/").toReversed();
-  const kind = textAt(object, "kind") ?? "";
-  const resource = world.catalogue.ofKind({ group, version, kind });
-  if (resource === undefined) throw new Error(`the catalogue has no ${kind}`);
-  return { resource, namespace: textAt(object, "metadata", "namespace") ?? "" };
 }

@@ -2,6 +2,7 @@ import {
   isJsonList,
   isJsonObject,
   type JsonObject,
+  listAt,
   objectAt,
   textAt,
 } from "../../core/object/json.ts";
@@ -36,7 +37,7 @@ export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
   const { resource, form } = shaping;
   const { shape } = form;
   if (shape === "object" || textAt(body, "kind") === "Status") return body;
-  const items = isList(body) ? itemsOf(body) : undefined;
+  const items = isList(body) ? listAt(body, "items").filter(isJsonObject) : undefined;
   if (shape === "table") return tableOf(body, items ?? [body], shaping);
   if (shape === "metadata-list") {
     if (items === undefined) {
@@ -115,11 +116,6 @@ function metaVersion({ version }: Form): string {
 
 function isList(body: JsonObject): boolean {
   return isJsonList(body["items"]) && textAt(body, "kind")?.endsWith("List") === true;
-}
-
-function itemsOf(list: JsonObject): readonly JsonObject[] {
-  const items = list["items"];
-  return isJsonList(items) ? items.filter(isJsonObject) : [];
 }
 
 /** What of the metadata of an object or a list is metadata of a list. */

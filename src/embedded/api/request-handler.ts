@@ -100,14 +100,16 @@ function answerDocument(
   }
 }
 
+interface Asked {
+  readonly context: RequestContext;
+  readonly request: ApiRequest;
+  readonly target: ObjectsTarget;
+}
+
 async function answerTarget(
   message: IncomingMessage,
   client: WatchClient,
-  asked: {
-    readonly context: RequestContext;
-    readonly request: ApiRequest;
-    readonly target: ObjectsTarget;
-  },
+  asked: Asked,
 ): Promise<Reply | undefined> {
   const { context, request, target } = asked;
   if (isConnection(target)) throw refuseConnection(target, context.world);
@@ -130,14 +132,7 @@ function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget
   if (deprecated !== undefined) response.setHeader("warning", warningHeaders([deprecated]));
 }
 
-function watch(
-  client: WatchClient,
-  asked: {
-    readonly context: RequestContext;
-    readonly request: ApiRequest;
-    readonly target: ObjectsTarget;
-  },
-): void {
+function watch(client: WatchClient, asked: Asked): void {
   const { world, watches, told, onDefect } = asked.context;
   if (watches.size >= WATCHES_MAX) throw refusals.tooManyRequests();
   const end = answerWatch(asked, { world, client, told, onDefect });

@@ -20,7 +20,12 @@ import {
   managerIdentity,
   NOBODY,
 } from "./entries/field-manager.ts";
-import { type Endpoint, type TrackedResource, trackedPart } from "./tracked-resource.ts";
+import {
+  type Endpoint,
+  type TrackedResource,
+  trackedPart,
+  type Writer,
+} from "./tracked-resource.ts";
 import { type Comparison, compareValues } from "./values/comparison.ts";
 import { fieldPathOf } from "./values/field-path.ts";
 import { fitSet, ownedSet } from "./values/field-sets.ts";
@@ -28,13 +33,9 @@ import { mergeValues } from "./values/merge.ts";
 import { pruneDropped } from "./values/pruning.ts";
 
 /** A configuration that somebody applies. */
-interface ApplyRecord extends Endpoint {
+interface ApplyRecord extends Writer {
   readonly live: JsonObject;
   readonly config: JsonObject;
-  /** Name of the field manager. */
-  readonly manager: string;
-  /** Epoch milliseconds. */
-  readonly now: number;
 }
 
 /** What an apply makes of an object, and of whom it takes fields. */
@@ -105,13 +106,9 @@ function findConflicts(
 }
 
 /** A write by someone who does not apply. */
-interface UpdateRecord extends Endpoint {
+interface UpdateRecord extends Writer {
   readonly live: JsonObject;
   readonly next: JsonObject;
-  /** Name of the field manager. */
-  readonly manager: string;
-  /** Epoch milliseconds. */
-  readonly now: number;
 }
 
 /**

@@ -26,15 +26,12 @@ import {
 } from "./entries/field-manager.ts";
 import { managersOf, withManagers } from "./entries/managed-fields.ts";
 import { isKnownVersion, recordApply, recordUpdate } from "./recording.ts";
-import type { Endpoint, TrackedResource } from "./tracked-resource.ts";
+import type { TrackedResource, Writer } from "./tracked-resource.ts";
 import { fieldPathOf } from "./values/field-path.ts";
 
-interface ScaleWrite extends Endpoint {
+interface ScaleWrite extends Writer {
   /** The object that is scaled. */
   readonly live: JsonObject;
-  readonly manager: string;
-  /** Epoch milliseconds. */
-  readonly now: number;
 }
 
 interface ScaleUpdate extends ScaleWrite {

@@ -62,3 +62,11 @@ function resetPaths({ resource, subresource }: Endpoint): FieldSet {
   const hasStatus = resource.subresources.some(({ name }) => name === "status");
   return hasStatus && subresource === "" ? STATUS : EMPTY_SET;
 }
+
+/** Who writes through an endpoint, and when. */
+export interface Writer extends Endpoint {
+  /** Name of the field manager. */
+  readonly manager: string;
+  /** Epoch milliseconds. */
+  readonly now: number;
+}

@@ -16,18 +16,15 @@ import { managersOf, readManagers, withManagers } from "./entries/managed-fields
 import { KUBECTL_APPLIER, keepLastApplied, lastAppliedSet } from "./last-applied.ts";
 import { recordApply, recordUpdate } from "./recording.ts";
 import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
-import type { Endpoint, TrackedResource } from "./tracked-resource.ts";
+import type { TrackedResource, Writer } from "./tracked-resource.ts";
 import { findTypeFaults } from "./values/type-faults.ts";
 
-interface Apply extends Endpoint {
+interface Apply extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
   /** As it was sent, without defaults. */
   readonly config: JsonObject;
-  readonly manager: string;
   readonly force: boolean;
-  /** Epoch milliseconds. */
-  readonly now: number;
 }
 
 /**
@@ -113,14 +110,11 @@ function seriousConflicts(
     .filter(({ fields }) => !isEmptySet(fields));
 }
 
-interface Update extends Endpoint {
+interface Update extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
   /** With its defaults. */
   readonly next: JsonObject;
-  readonly manager: string;
-  /** Epoch milliseconds. */
-  readonly now: number;
 }
 
 /**

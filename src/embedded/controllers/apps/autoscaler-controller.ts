@@ -9,7 +9,6 @@ import {
 import { idOf, isTerminating } from "../../../core/object/live-object.ts";
 import { groupOf } from "../../../core/object/object-id.ts";
 import { conditionsWith, type Finding } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
 import { AUTOSCALERS, isOf } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
@@ -143,17 +142,14 @@ function report(
   }: { readonly have: number; readonly wanted: number | undefined; readonly view: ClusterView },
 ): readonly Write[] {
   const conditions = conditionsWith(autoscaler, findings, view.now);
-  return writeStatus(
-    autoscaler,
-    definedOnly({
-      conditions,
-      currentMetrics: valueAt(autoscaler, "status", "currentMetrics") ?? null,
-      currentReplicas: orNone(have),
-      desiredReplicas: wanted ?? numberAt(autoscaler, "status", "desiredReplicas") ?? 0,
-      lastScaleTime:
-        wanted === undefined ? textAt(autoscaler, "status", "lastScaleTime") : timeText(view.now),
-    }),
-  );
+  return writeStatus(autoscaler, {
+    conditions,
+    currentMetrics: valueAt(autoscaler, "status", "currentMetrics") ?? null,
+    currentReplicas: orNone(have),
+    desiredReplicas: wanted ?? numberAt(autoscaler, "status", "desiredReplicas") ?? 0,
+    lastScaleTime:
+      wanted === undefined ? textAt(autoscaler, "status", "lastScaleTime") : timeText(view.now),
+  });
 }
 
 function targetOf(autoscaler: JsonObject, view: ClusterView): JsonObject | undefined {

@@ -12,11 +12,10 @@ import {
   isTerminating,
   labelOf,
   podTemplateOf,
-  uidOf,
 } from "../../../core/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
-import { DAEMON_SETS, isOf, NODES } from "../../kinds/model/collections.ts";
+import { DAEMON_SETS, isOf, NODES, placeIn } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/adoption.ts";
 import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
@@ -30,7 +29,7 @@ import {
   generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
 import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 import { portionOf } from "./deployment-spec.ts";
 
@@ -53,10 +52,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
   if (!isOf(change.place, NODES)) {
     return selfOrController(change, { collection: DAEMON_SETS, kind: "DaemonSet" });
   }
-  return view.list(DAEMON_SETS).map((each) => {
-    const { namespace, name } = idOf(each);
-    return { ...DAEMON_SETS, namespace, name };
-  });
+  return view.list(DAEMON_SETS).map((each) => placeIn(DAEMON_SETS, each));
 }
 
 /** A DaemonSet as its controller looks at it. */
@@ -103,9 +99,7 @@ function factsOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetFac
       .list(NODES)
       .filter((node) => matchesNode(template, node))
       .map((node) => idOf(node).name),
-    pods: view
-      .ownedBy(uidOf(set))
-      .filter((each) => idOf(each).kind === "Pod" && isControlledBy(each, set)),
+    pods: controlledObjects(set, "Pod", view),
     hash,
     minReadySeconds: numberAt(set, "spec", "minReadySeconds") ?? 0,
     view,

@@ -12,7 +12,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
 import { create, remove, replace, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import {
   countIn,
@@ -114,9 +114,7 @@ function hasOldPods({ sets }: DeploymentFacts, view: ClusterView): boolean {
 function factsOf(place: Place, view: ClusterView, runsSince: number): DeploymentFacts | undefined {
   const deployment = view.get(place);
   if (deployment === undefined) return undefined;
-  const owned = view
-    .ownedBy(uidOf(deployment))
-    .filter((each) => idOf(each).kind === "ReplicaSet" && isControlledBy(each, deployment));
+  const owned = controlledObjects(deployment, "ReplicaSet", view);
   return {
     deployment,
     spec: deploymentSpecOf(deployment),

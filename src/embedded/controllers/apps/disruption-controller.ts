@@ -14,6 +14,7 @@ import {
   DISRUPTION_BUDGETS,
   isOf,
   PODS,
+  placeIn,
   REPLICA_SETS,
   STATEFUL_SETS,
 } from "../../kinds/model/collections.ts";
@@ -52,11 +53,7 @@ function concerns({ place, object, before }: Change, view: ClusterView): readonl
       const selector = objectAt(budget, "spec", "selector");
       return isSelected(object, selector) || (before !== undefined && isSelected(before, selector));
     })
-    .map((budget) => ({
-      ...DISRUPTION_BUDGETS,
-      namespace: place.namespace,
-      name: idOf(budget).name,
-    }));
+    .map((budget) => placeIn(DISRUPTION_BUDGETS, budget));
 }
 
 function decide(place: Place, view: ClusterView): Decision {

@@ -1,13 +1,13 @@
 import { compareUtf16 } from "../../../core/base/text.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { annotationOf, idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { annotationOf, isTerminating } from "../../../core/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/adoption.ts";
-import { podFromTemplate } from "../pods/pod-control.ts";
+import { createPod, deletePod } from "../pods/pod-control.ts";
 import {
   hasLabels,
   isActive,
@@ -21,11 +21,10 @@ import {
   type ClusterView,
   type Controller,
   type Decision,
-  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
-import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
+import { orNone, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 /** So many pods are made or deleted at once; the next ones follow when these are there. */
 const BURST = 50;
@@ -75,30 +74,17 @@ function decideReplicas(place: Place, view: ClusterView): Decision {
 }
 
 function podsOf(set: JsonObject, view: ClusterView): readonly JsonObject[] {
-  return view
-    .ownedBy(uidOf(set))
-    .filter((pod) => idOf(pod).kind === "Pod" && isControlledBy(pod, set) && isActive(pod));
+  return controlledObjects(set, "Pod", view).filter(isActive);
 }
 
 function scale(set: JsonObject, pods: readonly JsonObject[], view: ClusterView): readonly Write[] {
   const missing = (numberAt(set, "spec", "replicas") ?? 1) - pods.length;
-  const template = objectAt(set, "spec", "template") ?? {};
   if (missing > 0) {
-    return Array.from({ length: Math.min(missing, BURST) }).flatMap(() => {
-      const generateName = `${idOf(set).name}-`;
-      const name = generatedName(generateName, view);
-      return [
-        create(podFromTemplate(set, template, { name, generateName })),
-        tell(set, "SuccessfulCreate", `Created pod: ${name}`),
-      ];
-    });
+    return Array.from({ length: Math.min(missing, BURST) }).flatMap(() => createPod(set, view));
   }
   return inScaleDownOrder(pods)
     .slice(0, Math.min(-missing, BURST))
-    .flatMap((pod) => [
-      remove(pod),
-      tell(set, "SuccessfulDelete", `Deleted pod: ${idOf(pod).name}`),
-    ]);
+    .flatMap((pod) => deletePod(set, pod));
 }
 
 function statusOf(

@@ -6,17 +6,11 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import {
-  idOf,
-  isTerminating,
-  labelOf,
-  podTemplateOf,
-  uidOf,
-} from "../../../core/object/live-object.ts";
+import { idOf, isTerminating, labelOf, podTemplateOf } from "../../../core/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import { placeIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/adoption.ts";
 import { podFromTemplate, someOf } from "../pods/pod-control.ts";
@@ -33,7 +27,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
 import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 const STYLE = { hashLabel: "controller.kubernetes.io/hash" };
@@ -87,23 +81,18 @@ function statusOf(facts: StatefulSetFacts): JsonObject {
   const isComplete = [pods.length, updated, ready].every((count) => count === replicas);
   const isMoved = isComplete && !isOnDelete;
   const conditions = conditionsOf(set);
-  const counts = {
+  const counts = definedOnly({
     observedGeneration: numberAt(set, "metadata", "generation") ?? 1,
     replicas: pods.length,
-    ...some("readyReplicas", ready),
-    ...some("currentReplicas", isMoved ? updated : current),
-    ...some("updatedReplicas", updated),
+    readyReplicas: orNone(ready),
+    currentReplicas: orNone(isMoved ? updated : current),
+    updatedReplicas: orNone(updated),
     availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, facts.now)).length,
     currentRevision: isMoved ? updateRevision : currentRevision,
     updateRevision,
     collisionCount: numberAt(set, "status", "collisionCount") ?? 0,
-  };
+  });
   return conditions.length === 0 ? counts : { ...counts, conditions };
-}
-
-function some(key: string, count: number): JsonObject {
-  const value = orNone(count);
-  return value === undefined ? {} : { [key]: value };
 }
 
 function reportRefusal(place: Place, view: ClusterView, refusal: StatusError): readonly Write[] {
@@ -172,9 +161,7 @@ function podRevision(pod: JsonObject): string {
 
 function podsByOrdinal(set: JsonObject, view: ClusterView): ReadonlyMap<number, JsonObject> {
   const prefix = `${idOf(set).name}-`;
-  const owned = view
-    .ownedBy(uidOf(set))
-    .filter((each) => idOf(each).kind === "Pod" && isControlledBy(each, set));
+  const owned = controlledObjects(set, "Pod", view);
   return new Map(owned.map((pod) => [Number(idOf(pod).name.slice(prefix.length)), pod]));
 }
 
@@ -277,14 +264,12 @@ function createMember(
   view: ClusterView,
 ): readonly Write[] {
   const { set } = facts;
-  const { namespace, name } = idOf(set);
+  const { name } = idOf(set);
   const podName = `${name}-${ordinal}`;
   const claims = listAt(set, "spec", "volumeClaimTemplates").map((each) =>
     claimOf(set, each, ordinal),
   );
-  const missing = claims.filter(
-    (claim) => view.get({ ...VOLUME_CLAIMS, namespace, name: idOf(claim).name }) === undefined,
-  );
+  const missing = claims.filter((claim) => view.get(placeIn(VOLUME_CLAIMS, claim)) === undefined);
   return [
     ...missing.flatMap((claim) => [
       create(claim),

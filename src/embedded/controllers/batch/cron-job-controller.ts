@@ -10,7 +10,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledBy, isControlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledBy, controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
 import { create, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import { type CronSchedule, parseCronSchedule } from "./cron-schedule.ts";
 import { isJobFinished } from "./job-facts.ts";
@@ -39,10 +39,9 @@ export function cronJobController(): Controller {
 }
 
 function decide(cronJob: JsonObject, schedule: CronSchedule, view: ClusterView): Decision {
-  const jobs = view
-    .ownedBy(uidOf(cronJob))
-    .filter((each) => idOf(each).kind === "Job" && isControlledBy(each, cronJob))
-    .toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
+  const jobs = controlledObjects(cronJob, "Job", view).toSorted((a, b) =>
+    createdAt(a) < createdAt(b) ? -1 : 1,
+  );
   const active = jobs.filter((each) => !isJobFinished(each));
   const due = dueTime(cronJob, schedule, view.now);
   const started = due === undefined ? [] : startJob(cronJob, { due, active }, view);

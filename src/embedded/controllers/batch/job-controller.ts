@@ -1,10 +1,5 @@
 import { type JsonObject, listAt, numberAt, textAt } from "../../../core/object/json.ts";
-import {
-  idOf,
-  isTerminating,
-  podTemplateOf,
-  resourceVersionOf,
-} from "../../../core/object/live-object.ts";
+import { isTerminating, resourceVersionOf } from "../../../core/object/live-object.ts";
 import {
   conditionOf,
   conditionsOf,
@@ -15,25 +10,16 @@ import {
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
-import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
+import { createPod, deletePod } from "../pods/pod-control.ts";
 import {
   type ClusterView,
   type Controller,
   type Decision,
-  generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/owner-reference.ts";
 import { backOffAfter, type Pace } from "../runtime/pace.ts";
-import {
-  create,
-  mergePatch,
-  remove,
-  tell,
-  type Write,
-  warn,
-  writeStatus,
-} from "../runtime/writes.ts";
+import { mergePatch, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 import {
   countPods,
   deadlineOf,
@@ -190,15 +176,9 @@ function fill(
   }
   const wait = retryAt(facts, pace) - now;
   if (wait > 0) return { writes: [], againMs: wait };
-  const writes = Array.from({ length: Math.min(missing, BURST) }).flatMap(() => {
-    const generateName = `${idOf(job).name}-`;
-    const name = generatedName(generateName, view);
-    const extras = { name, generateName, finalizers: [TRACKING] };
-    return [
-      create(podFromTemplate(job, podTemplateOf(job) ?? {}, extras)),
-      tell(job, "SuccessfulCreate", `Created pod: ${name}`),
-    ];
-  });
+  const writes = Array.from({ length: Math.min(missing, BURST) }).flatMap(() =>
+    createPod(job, view, [TRACKING]),
+  );
   return { writes, againMs: undefined };
 }
 

@@ -6,13 +6,13 @@ import {
   textsAt,
   valueAt,
 } from "../../../core/object/json.ts";
-import { idOf, isTerminating, uidOf } from "../../../core/object/live-object.ts";
+import { isTerminating, uidOf } from "../../../core/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-facts.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { isControlledBy } from "../runtime/owner-reference.ts";
+import { controlledObjects } from "../runtime/owner-reference.ts";
 import { orNone } from "../runtime/writes.ts";
 
 /** Keeps a finished pod until its Job has counted it. */
@@ -37,9 +37,7 @@ export interface JobFacts {
 }
 
 export function jobFacts(job: JsonObject, view: ClusterView): JobFacts {
-  const pods = view
-    .ownedBy(uidOf(job))
-    .filter((each) => idOf(each).kind === "Pod" && isControlledBy(each, job));
+  const pods = controlledObjects(job, "Pod", view);
   return {
     job,
     pods,

@@ -7,6 +7,7 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../../core/object/live-object.ts";
+import { typeMetaOf } from "../../kinds/model/resource.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import {
   type ClusterView,
@@ -155,11 +156,11 @@ function waitsForDependents(object: JsonObject): boolean {
 }
 
 function isNamespacedOwner(reference: Json, view: ClusterView): boolean {
-  return view.resourceOf(kindOf(reference))?.isNamespaced === true;
+  return view.resourceOf(typeMetaOf(reference))?.isNamespaced === true;
 }
 
 function ownerPlace(reference: Json, namespace: string, view: ClusterView): Place | undefined {
-  const resource = view.resourceOf(kindOf(reference));
+  const resource = view.resourceOf(typeMetaOf(reference));
   if (resource === undefined) return undefined;
   return {
     group: resource.group,
@@ -170,14 +171,10 @@ function ownerPlace(reference: Json, namespace: string, view: ClusterView): Plac
 }
 
 function placeOf(object: JsonObject, view: ClusterView): readonly Place[] {
-  const resource = view.resourceOf(kindOf(object));
+  const resource = view.resourceOf(typeMetaOf(object));
   const { namespace, name } = idOf(object);
   if (resource === undefined) return [];
   return [{ group: resource.group, plural: resource.plural, namespace, name }];
-}
-
-function kindOf(value: Json): { readonly apiVersion: string; readonly kind: string } {
-  return { apiVersion: textAt(value, "apiVersion") ?? "", kind: textAt(value, "kind") ?? "" };
 }
 
 function withoutOwners(object: JsonObject, uids: ReadonlySet<string>): Write {

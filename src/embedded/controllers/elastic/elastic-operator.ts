@@ -8,7 +8,14 @@ import {
 } from "../../../core/object/json.ts";
 import { idOf, isTerminating, labelOf, uidOf } from "../../../core/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
-import { DEPLOYMENTS, isOf, PODS, SERVICES, STATEFUL_SETS } from "../../kinds/model/collections.ts";
+import {
+  DEPLOYMENTS,
+  isOf,
+  PODS,
+  placeIn,
+  SERVICES,
+  STATEFUL_SETS,
+} from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import { hasLabels, isReady } from "../pods/pod-facts.ts";
 import {
@@ -103,7 +110,7 @@ function services(
   view: ClusterView,
 ): readonly Write[] {
   return elasticServices(object, product, elasticSetsOf(object, product))
-    .filter((each) => view.get({ ...SERVICES, ...named(each) }) === undefined)
+    .filter((each) => view.get(placeIn(SERVICES, each)) === undefined)
     .map(create);
 }
 
@@ -122,11 +129,6 @@ function superfluous(
 
 function imageOf(workload: JsonObject): string {
   return textAt(workload, "spec", "template", "spec", "containers", 0, "image") ?? "";
-}
-
-function named(object: JsonObject): Pick<Place, "namespace" | "name"> {
-  const { namespace, name } = idOf(object);
-  return { namespace, name };
 }
 
 /** The workload that runs one set of pods. */

@@ -266,11 +266,10 @@ function killing({ pod }: KubeletDesk): readonly Write[] {
     .map(({ name }) => tell(pod, "Killing", `Stopping container ${name}`));
 }
 
-function end({ pod, view, hostIp }: KubeletDesk): readonly Write[] {
+function end(desk: KubeletDesk): readonly Write[] {
+  const { pod, view } = desk;
   const containers = containersOf(pod, "containers").map((each) =>
     terminated(each, KILLED, view.now),
   );
-  const initContainers = lastStatuses(containersOf(pod, "initContainers"));
-  const findings = { containers, initContainers };
-  return writeStatus(pod, podStatus(pod, findings, { now: view.now, hostIp }));
+  return writeContainers(desk, containers);
 }

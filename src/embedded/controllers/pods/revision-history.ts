@@ -6,10 +6,10 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { idOf, podTemplateOf, uidOf } from "../../../core/object/live-object.ts";
+import { idOf, podTemplateOf } from "../../../core/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { controlledBy, isControlledBy } from "../runtime/owner-reference.ts";
+import { controlledBy, controlledObjects } from "../runtime/owner-reference.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */
@@ -37,10 +37,9 @@ export function readHistory(
   view: ClusterView,
   style: RevisionStyle,
 ): RevisionHistory {
-  const all = view
-    .ownedBy(uidOf(owner))
-    .filter((each) => idOf(each).kind === "ControllerRevision" && isControlledBy(each, owner))
-    .toSorted((a, b) => revisionNumber(a) - revisionNumber(b));
+  const all = controlledObjects(owner, "ControllerRevision", view).toSorted(
+    (a, b) => revisionNumber(a) - revisionNumber(b),
+  );
   const data = revisionData(owner);
   const last = all.at(-1);
   const equal = all.findLast((each) => isJsonEqual(each["data"], data));

@@ -10,7 +10,7 @@ import { generationOf, idOf, isTerminating } from "../../../core/object/live-obj
 import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { timeText } from "../../base/time-text.ts";
-import { isOf, NODES, PODS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import { isOf, NODES, PODS, placeIn, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, Place } from "../../store/object-store.ts";
 import {
@@ -38,7 +38,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
   return view
     .list(PODS, isOf(place, VOLUME_CLAIMS) ? place.namespace : "")
     .filter(isWaiting)
-    .map((pod) => ({ ...PODS, namespace: idOf(pod).namespace, name: idOf(pod).name }));
+    .map((pod) => placeIn(PODS, pod));
 }
 
 function decide(place: Place, view: ClusterView): Decision {

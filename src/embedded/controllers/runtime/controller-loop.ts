@@ -1,5 +1,5 @@
-import { idOf } from "../../../core/object/live-object.ts";
 import { StatusError } from "../../base/status-error.ts";
+import { placeIn } from "../../kinds/model/collections.ts";
 import type { Change } from "../../store/object-store.ts";
 import type { ClusterView, Controller } from "./controller.ts";
 import { type EventRecorder, openEventRecorder } from "./event-recorder.ts";
@@ -65,8 +65,7 @@ function lookAtAll(workplace: Workplace): void {
   const there = objectsOf(store, catalogue.resources());
   for (const { object } of there) workplace.index.add(object);
   for (const { collection, object } of there) {
-    const { namespace, name } = idOf(object);
-    const place = { ...collection, namespace, name };
+    const place = placeIn(collection, object);
     spread({ kind: "added", place, object, before: undefined, revision: 0 }, workplace);
   }
 }

@@ -3,7 +3,7 @@ import { idOf, resourceVersionOf, uidOf } from "../../../core/object/live-object
 import { definedOnly } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
-import { EVENTS } from "../../kinds/model/collections.ts";
+import { EVENTS, placeIn } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
 import { type Api, executeWrite, type ObjectWrite } from "./write-executor.ts";
 import type { EventText } from "./writes.ts";
@@ -45,7 +45,7 @@ export function openEventRecorder(api: Api): EventRecorder {
           ? { kind: "create", object }
           : { kind: "update", object, subresource: "" };
       if (attempt(write, source.userAgent, api)) {
-        known.set(key.join("\n"), { ...EVENTS, ...namesOf(object) });
+        known.set(key.join("\n"), placeIn(EVENTS, object));
       }
       told += 1;
       if (told % SWEEP_EVERY === 0) sweep(known, api);
@@ -123,9 +123,4 @@ function lastTimeOf(event: JsonObject): string | undefined {
     textAt(event, "eventTime") ??
     textAt(event, "metadata", "creationTimestamp")
   );
-}
-
-function namesOf(object: JsonObject): Pick<Place, "namespace" | "name"> {
-  const { namespace, name } = idOf(object);
-  return { namespace, name };
 }

@@ -1,8 +1,9 @@
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../../../core/object/json.ts";
-import { uidOf } from "../../../core/object/live-object.ts";
+import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import { groupOf } from "../../../core/object/object-id.ts";
 import { isOf } from "../../kinds/model/collections.ts";
 import type { Change, Collection, Place } from "../../store/object-store.ts";
+import type { ClusterView } from "./controller.ts";
 
 /** The reference by which an object says that `owner` controls it. */
 export function controlledBy(owner: JsonObject): JsonObject {
@@ -53,4 +54,15 @@ function controllerPlace(
   if (groupOf(textAt(reference, "apiVersion") ?? "") !== collection.group) return undefined;
   const name = textAt(reference, "name") ?? "";
   return { ...collection, namespace: change.place.namespace, name };
+}
+
+/** The objects of one kind that `owner` controls. */
+export function controlledObjects(
+  owner: JsonObject,
+  kind: string,
+  view: ClusterView,
+): readonly JsonObject[] {
+  return view
+    .ownedBy(uidOf(owner))
+    .filter((each) => idOf(each).kind === kind && isControlledBy(each, owner));
 }

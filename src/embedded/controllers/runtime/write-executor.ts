@@ -1,8 +1,13 @@
-import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
+import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import { groupOf } from "../../../core/object/object-id.ts";
 import { noSuchResource } from "../../base/status-error.ts";
-import type { Catalogue, Resource, World } from "../../kinds/model/resource.ts";
+import {
+  type Catalogue,
+  type Resource,
+  typeMetaOf,
+  type World,
+} from "../../kinds/model/resource.ts";
 import type { ObjectAnswer, ObjectCall } from "../../requests/call/object-call.ts";
 import { MERGE_PATCH } from "../../requests/call/patch-types.ts";
 import type { Write } from "./writes.ts";
@@ -24,10 +29,7 @@ type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" 
 export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): JsonObject {
   const target = targetOf(write);
   const { namespace } = idOf(target);
-  const resource = resourceOf(api.world.catalogue, {
-    apiVersion: textAt(target, "apiVersion") ?? "",
-    kind: textAt(target, "kind") ?? "",
-  });
+  const resource = resourceOf(api.world.catalogue, typeMetaOf(target));
   if (resource === undefined) {
     throw noSuchResource();
   }

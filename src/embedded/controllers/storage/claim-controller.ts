@@ -5,6 +5,7 @@ import { timeOf } from "../../base/time-text.ts";
 import {
   isOf,
   PODS,
+  placeIn,
   STORAGE_CLASSES,
   VOLUME_CLAIMS,
   VOLUMES,
@@ -57,7 +58,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
   return view
     .list(VOLUME_CLAIMS)
     .filter((each) => textAt(each, "status", "phase") !== "Bound")
-    .map((each) => ({ ...VOLUME_CLAIMS, namespace: idOf(each).namespace, name: idOf(each).name }));
+    .map((each) => placeIn(VOLUME_CLAIMS, each));
 }
 
 /** A claim that is being deleted stays as long as a pod uses it. */
@@ -115,10 +116,8 @@ function provision(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
 
 /** First the claim and the volume name each other, then the claim says that it is bound. */
 function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
-  const { namespace, name } = idOf(claim);
   if (textAt(volume, "spec", "claimRef", "uid") !== uidOf(claim)) {
-    const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name };
-    return [mergePatch(volume, { spec: { claimRef: { ...claimRef, uid: uidOf(claim) } } })];
+    return [mergePatch(volume, { spec: { claimRef: referenceTo(claim) } })];
   }
   if (textAt(claim, "spec", "volumeName") === undefined) {
     const annotations = {
@@ -172,7 +171,6 @@ function findVolume(
 
 /** A volume as the cluster makes it for a claim. Nothing lies behind it. */
 function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
-  const { namespace, name } = idOf(claim);
   const volumeName = `pvc-${uidOf(claim)}`;
   const provisioner = textAt(storageClass, "provisioner") ?? "";
   return {
@@ -185,13 +183,7 @@ function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
     spec: definedOnly({
       accessModes: listAt(claim, "spec", "accessModes"),
       capacity: { storage: textAt(claim, "spec", "resources", "requests", "storage") ?? "1Gi" },
-      claimRef: {
-        apiVersion: "v1",
-        kind: "PersistentVolumeClaim",
-        namespace,
-        name,
-        uid: uidOf(claim),
-      },
+      claimRef: referenceTo(claim),
       csi: { driver: provisioner, volumeHandle: volumeName },
       persistentVolumeReclaimPolicy: textAt(storageClass, "reclaimPolicy") ?? "Delete",
       storageClassName: idOf(storageClass).name,
@@ -224,4 +216,9 @@ function requestOf(claim: JsonObject): bigint {
 
 function capacityOf(volume: JsonObject): bigint {
   return quantityNanos(textAt(volume, "spec", "capacity", "storage") ?? "");
+}
+
+function referenceTo(claim: JsonObject): JsonObject {
+  const { namespace, name } = idOf(claim);
+  return { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid: uidOf(claim) };
 }

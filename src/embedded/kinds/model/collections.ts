@@ -1,4 +1,6 @@
-import type { Collection } from "../../store/object-store.ts";
+import type { JsonObject } from "../../../core/object/json.ts";
+import { idOf } from "../../../core/object/live-object.ts";
+import type { Collection, Place } from "../../store/object-store.ts";
 
 export const CONFIG_MAPS: Collection = { group: "", plural: "configmaps" };
 export const ENDPOINTS: Collection = { group: "", plural: "endpoints" };
@@ -38,4 +40,10 @@ export const STORAGE_CLASSES: Collection = {
 
 export function isOf(place: Collection, collection: Collection): boolean {
   return place.plural === collection.plural && place.group === collection.group;
+}
+
+/** Where an object of this collection is kept. */
+export function placeIn(collection: Collection, object: JsonObject): Place {
+  const { namespace, name } = idOf(object);
+  return { ...collection, namespace, name };
 }

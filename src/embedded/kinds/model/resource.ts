@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../../core/object/json.ts";
+import { type Json, type JsonObject, textAt } from "../../../core/object/json.ts";
 import type { Fault } from "../../base/fault.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectStore } from "../../store/object-store.ts";
@@ -118,4 +118,9 @@ export function makeStrategy(parts: Partial<Strategy>): Strategy {
     generation: "none",
     ...parts,
   };
+}
+
+/** The kind that an object or a reference names; empty where it names none. */
+export function typeMetaOf(value: Json): { readonly apiVersion: string; readonly kind: string } {
+  return { apiVersion: textAt(value, "apiVersion") ?? "", kind: textAt(value, "kind") ?? "" };
 }

@@ -2,7 +2,7 @@ import { isJsonObject, type Json, type JsonObject, textAt } from "../../../core/
 import { apiVersionOf } from "../../../core/object/object-id.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import type { Catalogue } from "../../kinds/model/resource.ts";
+import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
@@ -40,7 +40,7 @@ export function foreignType(
   written: JsonObject,
   { type, catalogue }: { type: BodyType; catalogue: Catalogue },
 ): string | undefined {
-  const { kind, apiVersion } = typeOf(written);
+  const { kind, apiVersion } = typeMetaOf(written);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
   const unknown = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
@@ -52,10 +52,6 @@ export function foreignType(
   // It is read as what it says it is before it is found to be the wrong thing.
   const { wrong } = decodeObject(written, known.schema);
   return wrong ?? unknown;
-}
-
-function typeOf(object: JsonObject): { readonly kind: string; readonly apiVersion: string } {
-  return { kind: textAt(object, "kind") ?? "", apiVersion: textAt(object, "apiVersion") ?? "" };
 }
 
 /** The type of lists of a built-in kind, or of anything. */

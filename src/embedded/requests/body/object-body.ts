@@ -7,12 +7,12 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
-import { badRequest, StatusError } from "../../base/status-error.ts";
-import type { Catalogue } from "../../kinds/model/resource.ts";
+import { badRequest, StatusError, unknownFormat } from "../../base/status-error.ts";
+import { type Catalogue, typeMetaOf, type World } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import type { WriteOptions } from "../call/options.ts";
+import { readOptions, type WriteOptions } from "../call/options.ts";
 import {
   foreignType,
   missingKind,
@@ -51,7 +51,7 @@ const SHOWN_MAX = 30;
  *
  * @throws {StatusError} 400 for what is no object of the type, 415 for a content type that is not read.
  */
-export function decodeObjectBody(call: ObjectCall, reading: Reading): DecodedBody {
+function decodeObjectBody(call: ObjectCall, reading: Reading): DecodedBody {
   const { type, validation } = reading;
   const parsed = parsedBody(call);
   if (!parsed.ok) throw unrecognized(call, { type, why: parsed.wrong });
@@ -101,11 +101,11 @@ export function parsedBody({ contentType, body }: ObjectCall): ParsedBody {
     case "application/yaml":
       return parseYamlBody(body);
     default:
-      throw new StatusError(415, {
-        reason: "UnsupportedMediaType",
-        message:
-          "the body of the request was in an unknown format - accepted media types include: application/json, application/yaml, application/vnd.kubernetes.protobuf",
-      });
+      throw unknownFormat([
+        "application/json",
+        "application/yaml",
+        "application/vnd.kubernetes.protobuf",
+      ]);
   }
 }
 
@@ -214,9 +214,19 @@ export function readApplied(
 }
 
 function checkType(object: JsonObject, expected: { apiVersion: string; kind: string }): void {
-  const kind = textAt(object, "kind") ?? "";
-  const apiVersion = textAt(object, "apiVersion") ?? "";
+  const { kind, apiVersion } = typeMetaOf(object);
   if (kind === expected.kind && apiVersion === expected.apiVersion) return;
   const groupVersion = apiVersion.includes("/") ? apiVersion : `/${apiVersion}`;
   throw badRequest(`invalid object type: ${groupVersion}, Kind=${kind}`);
+}
+
+/** The options and the decoded body of a create or an update. @throws {StatusError} */
+export function readWrite(
+  call: ObjectCall,
+  type: BodyType,
+  world: World,
+): DecodedBody & { readonly options: WriteOptions } {
+  const options = readOptions(call, call.verb === "create" ? "CreateOptions" : "UpdateOptions");
+  const reading = { type, validation: options.fieldValidation, catalogue: world.catalogue };
+  return { ...decodeObjectBody(call, reading), options };
 }

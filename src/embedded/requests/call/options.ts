@@ -3,6 +3,7 @@ import type { Fault } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
+import type { World } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "./object-call.ts";
 import { APPLY_PATCH } from "./patch-types.ts";
 
@@ -121,4 +122,11 @@ export function isTrue(value: string | null): boolean {
 export function wholeNumber(text: string): number {
   if (/^[-+]?[0-9]+$/.test(text)) return Number(text);
   throw badRequest(`strconv.ParseInt: parsing ${quotedText(text)}: invalid syntax`);
+}
+
+/** A request that writes, with its options. */
+export interface Writing {
+  readonly call: ObjectCall;
+  readonly world: World;
+  readonly options: WriteOptions;
 }

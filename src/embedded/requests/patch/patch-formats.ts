@@ -8,7 +8,7 @@ import {
 import { apiVersionOf } from "../../../core/object/object-id.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
-import type { World } from "../../kinds/model/resource.ts";
+import { typeMetaOf, type World } from "../../kinds/model/resource.ts";
 import { goText } from "../../schema/scalars/go-text.ts";
 import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
 import { duplicateErrors, foreignType, missingKind, wrongKind } from "../body/body-errors.ts";
@@ -117,7 +117,7 @@ function runStrategicPatch(
   if (shape !== undefined) throw badRequest(notMap(shape));
   const patch = objectOf(parsed.value);
   // The result keeps its type whatever the patch says.
-  const { kind, apiVersion } = typeOf(live);
+  const { kind, apiVersion } = typeMetaOf(live);
   const object = { ...strategicMerge(live, patch, type.schema), kind, apiVersion };
   return {
     object,
@@ -131,13 +131,13 @@ function notMap(shape: string): string {
 }
 
 function kindError(object: JsonObject, live: JsonObject): string | undefined {
-  if (typeOf(object).kind !== "") return undefined;
+  if (typeMetaOf(object).kind !== "") return undefined;
   return missingKind(JSON.stringify(sortedWhereTouched(object, live)));
 }
 
 /** A custom object must stay of its kind. @throws {StatusError} 422. */
 function checkType(object: JsonObject, type: BodyType): void {
-  const { kind, apiVersion } = typeOf(object);
+  const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== type.kind) throw wrongKind(object, { type, kind });
   const expected = apiVersionOf(type);
   if (apiVersion === expected) return;
@@ -149,17 +149,13 @@ function checkType(object: JsonObject, type: BodyType): void {
 
 /** A built-in object that lost its type has the type of the path. */
 function withType(object: JsonObject, type: BodyType): JsonObject {
-  const { kind, apiVersion } = typeOf(object);
+  const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== "" && apiVersion !== "") return object;
   return {
     ...object,
     kind: kind === "" ? type.kind : kind,
     apiVersion: apiVersion === "" ? apiVersionOf(type) : apiVersion,
   };
-}
-
-function typeOf(object: JsonObject): { kind: string; apiVersion: string } {
-  return { kind: textAt(object, "kind") ?? "", apiVersion: textAt(object, "apiVersion") ?? "" };
 }
 
 /** The 422 that shows what the patch made of the object. */

@@ -7,11 +7,16 @@ import { readApplied } from "../body/object-body.ts";
 import { matchIdentity, missingUid } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
 import { findLive, requireLive } from "../call/object-place.ts";
-import { readOptions, type WriteOptions } from "../call/options.ts";
+import { readOptions, type Writing } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
 import { asNew, insertObject, withoutVersion } from "../write/creation.ts";
 import { checkVersion, replaceObject, storeReplacement } from "../write/replacement.ts";
-import { dedupeOwners, isCreatedByUpdate, trackWithinLimits } from "../write/write-rules.ts";
+import {
+  dedupeOwners,
+  isCreatedByUpdate,
+  trackWithinLimits,
+  writerOf,
+} from "../write/write-rules.ts";
 import { runPatch } from "./patch-formats.ts";
 
 /** Answers a `PATCH` of an object or of its status, of any kind. @throws {StatusError} */
@@ -52,31 +57,18 @@ function applyPatch(call: ObjectCall, world: World): ObjectAnswer {
   return carryWarnings(warnings, () =>
     live === undefined
       ? createApplied(config, { call, world, options })
-      : mergeApplied(config, { call, world, options, live }),
+      : mergeApplied(config, live, { call, world, options }),
   );
 }
 
-interface Applying {
-  readonly call: ObjectCall;
-  readonly world: World;
-  readonly options: WriteOptions;
-}
-
-function createApplied(config: JsonObject, { call, world, options }: Applying): ObjectAnswer {
+function createApplied(config: JsonObject, writing: Writing): ObjectAnswer {
+  const { call, world, options } = writing;
   const { resource, subresource } = call;
   // Odd, but so it is: the status of a kind that a replacement creates is created as well.
   const isCreated = subresource === "" || (subresource === "status" && isCreatedByUpdate(resource));
   if (!isCreated) throw notFound(resource, call.name);
   const tracked = trackWithinLimits(config, () =>
-    trackApply({
-      live: undefined,
-      config,
-      manager: options.manager,
-      force: options.force,
-      subresource,
-      resource,
-      now: world.now(),
-    }),
+    trackApply({ ...writerOf(writing), live: undefined, config }),
   );
   const next = matchIdentity(withoutVersion(tracked), call);
   const uid = textAt(config, "metadata", "uid") ?? "";
@@ -89,31 +81,15 @@ function createApplied(config: JsonObject, { call, world, options }: Applying): 
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
-function mergeApplied(
-  config: JsonObject,
-  { call, world, options, live }: Applying & { live: JsonObject },
-): ObjectAnswer {
-  const { resource, subresource } = call;
+function mergeApplied(config: JsonObject, live: JsonObject, writing: Writing): ObjectAnswer {
+  const { call } = writing;
   const tracked = trackWithinLimits(config, () =>
-    trackApply({
-      live,
-      config,
-      manager: options.manager,
-      force: options.force,
-      subresource,
-      resource,
-      now: world.now(),
-    }),
+    trackApply({ ...writerOf(writing), live, config }),
   );
   const { object: next, warnings } = dedupeOwners(matchIdentity(withoutLink(tracked), call));
-  checkVersion({ call, world, options, live, next });
-  const written = storeReplacement({
-    call,
-    world,
-    options,
-    live,
-    next: resource.strategy.setDefaults(next),
-  });
+  checkVersion({ ...writing, live, next });
+  const filled = call.resource.strategy.setDefaults(next);
+  const written = storeReplacement({ ...writing, live, next: filled });
   return { code: 200, body: written.object, warnings: [...warnings, ...written.warnings] };
 }
 

@@ -10,10 +10,9 @@ import { badRequest, conflict, internalError } from "../../base/status-error.ts"
 import { timeText } from "../../base/time-text.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
 import { placeOf, requireLive } from "../call/object-place.ts";
-import { readOptions } from "../call/options.ts";
 
 const BINDING = { group: "", version: "v1", kind: "Binding" };
 
@@ -28,12 +27,7 @@ export const CREATED: JsonObject = {
 
 /** Answers a `POST` to `binding`: the pod gets a node. @throws {StatusError} 409 when it has one. */
 export function bindPod(call: ObjectCall, world: World): ObjectAnswer {
-  const options = readOptions(call, "CreateOptions");
-  const { object: binding, warnings } = decodeObjectBody(call, {
-    type: bodyTypeOf(BINDING),
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), world);
   if (textAt(binding, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Binding object");
   }

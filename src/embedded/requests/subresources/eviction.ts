@@ -9,13 +9,13 @@ import {
 } from "../../../core/object/json.ts";
 import { generationOf, idOf, isTerminating } from "../../../core/object/live-object.ts";
 import { badRequest, internalError, StatusError } from "../../base/status-error.ts";
+import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
 import { requireLive } from "../call/object-place.ts";
-import { readOptions } from "../call/options.ts";
 import { readDeleteOptions } from "../delete/delete-options.ts";
 import { removeObject } from "../delete/deletion.ts";
 import { CREATED } from "./binding.ts";
@@ -24,12 +24,7 @@ const EVICTION = { group: "policy", version: "v1", kind: "Eviction" };
 
 /** Answers a `POST` to `eviction`: a delete of the pod, unless a disruption budget needs it. @throws {StatusError} */
 export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
-  const { isDryRun, fieldValidation } = readOptions(call, "CreateOptions");
-  const { object: eviction, warnings } = decodeObjectBody(call, {
-    type: bodyTypeOf(EVICTION),
-    validation: fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), world);
   if (textAt(eviction, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Eviction object");
   }
@@ -40,8 +35,8 @@ export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
     body: JSON.stringify(valueAt(eviction, "deleteOptions") ?? {}),
   });
   checkBudget(live, world);
-  const options = { ...asked, isDryRun: isDryRun || asked.isDryRun };
-  removeObject({ call, world, options, live });
+  const isDryRun = options.isDryRun || asked.isDryRun;
+  removeObject({ call, world, options: { ...asked, isDryRun }, live });
   return { code: 201, body: CREATED, warnings };
 }
 
@@ -55,7 +50,7 @@ export function checkBudget(pod: JsonObject, world: World): void {
   if (isSpare(pod)) return;
   const { namespace } = idOf(pod);
   const budgets = world.store
-    .list({ group: "policy", plural: "poddisruptionbudgets" }, namespace)
+    .list(DISRUPTION_BUDGETS, namespace)
     .items.filter((each) => isGuarded(pod, each));
   if (budgets.length > 1) {
     throw internalError(
@@ -97,7 +92,7 @@ function countAt(budget: JsonObject, field: string): number {
 }
 
 function healthyNow(budget: JsonObject, { store }: World): number {
-  const pods = store.list({ group: "", plural: "pods" }, idOf(budget).namespace).items;
+  const pods = store.list(PODS, idOf(budget).namespace).items;
   return pods.filter((pod) => isGuarded(pod, budget) && isReady(pod) && !isTerminating(pod)).length;
 }
 

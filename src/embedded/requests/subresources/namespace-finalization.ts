@@ -1,20 +1,14 @@
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import type { World } from "../../kinds/model/resource.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import { checkUid, matchIdentity } from "../call/identity.ts";
 import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
 import { requireLive } from "../call/object-place.ts";
-import { readOptions } from "../call/options.ts";
 import { replaceObject } from "../write/replacement.ts";
 
 /** Answers a `PUT` of `finalize`, the only way to write `spec.finalizers`: a namespace that goes away goes with the last of them. */
 export function finalizeNamespace(call: ObjectCall, world: World): ObjectAnswer {
-  const options = readOptions(call, "UpdateOptions");
-  const { object, warnings } = decodeObjectBody(call, {
-    type: call.resource,
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object, warnings, options } = readWrite(call, call.resource, world);
   const next = matchIdentity(object, call);
   const live = requireLive(call, world);
   checkUid(call, { uid: textAt(next, "metadata", "uid") ?? "", live });

@@ -8,15 +8,16 @@ import { withReplicas } from "../../ownership/scale-tracking.ts";
 import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
 import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeFields, decodeObjectBody, readApplied } from "../body/object-body.ts";
+import { decodeFields, readApplied, readWrite } from "../body/object-body.ts";
 import { checkUid, matchIdentity } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
 import { requireLive } from "../call/object-place.ts";
-import { readOptions, type WriteOptions } from "../call/options.ts";
+import { readOptions, type Writing } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
 import { runPatch } from "../patch/patch-formats.ts";
 import type { Written } from "../write/creation.ts";
 import { checkVersion, storeReplacement } from "../write/replacement.ts";
+import { writerOf } from "../write/write-rules.ts";
 
 /** Answers a request about the `scale` of an object. @throws {StatusError} */
 export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
@@ -45,12 +46,7 @@ function readScale(call: ObjectCall, world: World): ObjectAnswer {
 }
 
 function updateScale(call: ObjectCall, world: World): ObjectAnswer {
-  const options = readOptions(call, "UpdateOptions");
-  const { object, warnings } = decodeObjectBody(call, {
-    type: bodyTypeOf(SCALE),
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object, warnings, options } = readWrite(call, bodyTypeOf(SCALE), world);
   const scale = matchIdentity(object, call);
   const live = requireLive(call, world);
   checkUid(call, { uid: textAt(scale, "metadata", "uid") ?? "", live });
@@ -128,10 +124,7 @@ function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
 }
 
 /** A write to the scale of an object. */
-interface Scaling {
-  readonly call: ObjectCall;
-  readonly world: World;
-  readonly options: WriteOptions;
+interface Scaling extends Writing {
   /** The object that is scaled. */
   readonly live: JsonObject;
 }
@@ -145,27 +138,24 @@ const SCALE = { group: "autoscaling", version: "v1", kind: "Scale" };
  * @returns the scaled object.
  */
 function writeScale(scale: JsonObject, scaling: Scaling): Written {
-  const { call, world, options, live } = scaling;
-  const { resource, subresource } = call;
+  const { call, live } = scaling;
+  const { resource } = call;
   const replicas = numberAt(scale, "spec", "replicas") ?? 0;
   checkReplicas(replicas, call);
   const based = basedOn(live, textAt(scale, "metadata", "resourceVersion") ?? "");
   checkVersion({ ...scaling, next: based });
   const next = trackUpdate({
+    ...writerOf(scaling),
     live,
     next: withReplicas(live, resource, replicas),
-    manager: options.manager,
-    subresource,
-    resource,
-    now: world.now(),
   });
   return storeReplacement({ ...scaling, next });
 }
 
 /** Gives an object the number of an applied `Scale`: an applied configuration with nothing else in it. */
 function applyToScale(config: JsonObject, scaling: Scaling): Written {
-  const { call, world, options, live } = scaling;
-  const { resource, subresource } = call;
+  const { call, live } = scaling;
+  const { resource } = call;
   const replicas = numberAt(config, "spec", "replicas");
   checkReplicas(replicas ?? 0, call);
   matchIdentity(config, call);
@@ -178,15 +168,8 @@ function applyToScale(config: JsonObject, scaling: Scaling): Written {
     kind: resource.kind,
     metadata: config["metadata"] ?? {},
   };
-  const next = trackApply({
-    live,
-    config: replicas === undefined ? bare : withReplicas(bare, resource, replicas),
-    manager: options.manager,
-    force: options.force,
-    subresource,
-    resource,
-    now: world.now(),
-  });
+  const applied = replicas === undefined ? bare : withReplicas(bare, resource, replicas);
+  const next = trackApply({ ...writerOf(scaling), live, config: applied });
   return storeReplacement({ ...scaling, next });
 }
 

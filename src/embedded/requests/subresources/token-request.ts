@@ -3,10 +3,9 @@ import { invalidObject } from "../../base/invalid-object.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
 import { requireLive } from "../call/object-place.ts";
-import { readOptions } from "../call/options.ts";
 
 const TOKEN_REQUEST = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
 const AUDIENCE = "https://kubernetes.default.svc";
@@ -16,12 +15,7 @@ const SECONDS = 3_600;
 
 /** Answers a `POST` to `token` of a service account. The token is none: nothing here takes it. @throws {StatusError} */
 export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
-  const options = readOptions(call, "CreateOptions");
-  const { object, warnings } = decodeObjectBody(call, {
-    type: bodyTypeOf(TOKEN_REQUEST),
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object, warnings } = readWrite(call, bodyTypeOf(TOKEN_REQUEST), world);
   const account = requireLive(call, world);
   const seconds = numberAt(object, "spec", "expirationSeconds") ?? SECONDS;
   checkSeconds(seconds);

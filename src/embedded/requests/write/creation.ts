@@ -7,43 +7,29 @@ import { timeText } from "../../base/time-text.ts";
 import { NAMESPACES } from "../../kinds/model/collections.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import { matchNamespace } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
 import { placeOf } from "../call/object-place.ts";
-import { readOptions, type WriteOptions } from "../call/options.ts";
+import type { Writing } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
-import { dedupeOwners, trackWithinLimits, writeWarnings } from "./write-rules.ts";
+import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";
 
 /** Answers a `POST` to a collection. @throws {StatusError} */
 export function createObject(call: ObjectCall, world: World): ObjectAnswer {
   const { resource } = call;
-  const options = readOptions(call, "CreateOptions");
-  const { object, warnings } = decodeObjectBody(call, {
-    type: resource,
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object, warnings, options } = readWrite(call, resource, world);
   return carryWarnings(warnings, () => createRead(object, { call, world, options }));
 }
 
 /** Creates an object that was read. */
-function createRead(
-  object: JsonObject,
-  { call, world, options }: { call: ObjectCall; world: World; options: WriteOptions },
-): ObjectAnswer {
+function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
+  const { call, world, options } = writing;
   const { resource } = call;
   const matched = matchNamespace(object, call);
   const next = resource.strategy.setDefaults(asNew(matched));
   const tracked = trackWithinLimits(next, () =>
-    trackUpdate({
-      live: undefined,
-      next,
-      manager: options.manager,
-      subresource: "",
-      resource,
-      now: world.now(),
-    }),
+    trackUpdate({ ...writerOf(writing), live: undefined, next }),
   );
   if (resource.answer !== undefined) {
     return { code: 201, body: resource.answer(tracked, world), warnings: [] };

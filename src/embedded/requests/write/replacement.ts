@@ -14,22 +14,25 @@ import type { Fault } from "../../base/fault.ts";
 import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
-import type { Resource, Strategy, World } from "../../kinds/model/resource.ts";
+import type { Resource, Strategy } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { placeOf } from "../call/object-place.ts";
-import type { WriteOptions } from "../call/options.ts";
+import type { Writing } from "../call/options.ts";
 import { versionFault } from "../call/resource-version.ts";
 import { mayGo } from "../delete/deletion-rules.ts";
 import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
 import type { Written } from "./creation.ts";
-import { dedupeOwners, isUnconditional, trackWithinLimits, writeWarnings } from "./write-rules.ts";
+import {
+  dedupeOwners,
+  isUnconditional,
+  trackWithinLimits,
+  writerOf,
+  writeWarnings,
+} from "./write-rules.ts";
 
 /** An object on its way to replace the live one. */
-interface Replacement {
-  readonly call: ObjectCall;
-  readonly world: World;
-  readonly options: WriteOptions;
+interface Replacement extends Writing {
   readonly live: JsonObject;
   readonly next: JsonObject;
   /** In place of that of the kind, for subresources that write what others may not. */
@@ -42,21 +45,14 @@ interface Replacement {
  * @throws {StatusError} 409 when `next` carries another resourceVersion than the live object, 422 for faults.
  */
 export function replaceObject(replacement: Replacement): Written {
-  const { call, world, options, live } = replacement;
-  const { resource, subresource } = call;
+  const { call, live } = replacement;
+  const { resource } = call;
   checkVersion(replacement);
   const { object, warnings } = dedupeOwners(replacement.next);
   const filled = withManagers(resource.strategy.setDefaults(object), object);
   const next = resetFields(filled, live, call);
   const tracked = trackWithinLimits(next, () =>
-    trackUpdate({
-      live,
-      next,
-      manager: options.manager,
-      subresource,
-      resource,
-      now: world.now(),
-    }),
+    trackUpdate({ ...writerOf(replacement), live, next }),
   );
   const written = storeReplacement({ ...replacement, next: tracked });
   return { object: written.object, warnings: [...warnings, ...written.warnings] };

@@ -2,33 +2,22 @@ import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { notFound } from "../../base/status-error.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
-import { decodeObjectBody } from "../body/object-body.ts";
+import { readWrite } from "../body/object-body.ts";
 import { checkUid, matchIdentity, missingUid } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
 import { findLive } from "../call/object-place.ts";
-import { readOptions, type WriteOptions } from "../call/options.ts";
+import type { Writing } from "../call/options.ts";
 import { asNew, insertObject, type Written, withoutVersion } from "./creation.ts";
 import { replaceObject } from "./replacement.ts";
-import { isCreatedByUpdate, trackWithinLimits } from "./write-rules.ts";
+import { isCreatedByUpdate, trackWithinLimits, writerOf } from "./write-rules.ts";
 
 /** Answers a `PUT` of an object or of its status. @throws {StatusError} */
 export function updateObject(call: ObjectCall, world: World): ObjectAnswer {
-  const options = readOptions(call, "UpdateOptions");
-  const { object, warnings } = decodeObjectBody(call, {
-    type: call.resource,
-    validation: options.fieldValidation,
-    catalogue: world.catalogue,
-  });
+  const { object, warnings, options } = readWrite(call, call.resource, world);
   return carryWarnings(warnings, () => putObject(object, { call, world, options }));
 }
 
-interface Putting {
-  readonly call: ObjectCall;
-  readonly world: World;
-  readonly options: WriteOptions;
-}
-
-function putObject(object: JsonObject, { call, world, options }: Putting): ObjectAnswer {
+function putObject(object: JsonObject, { call, world, options }: Writing): ObjectAnswer {
   const next = matchIdentity(object, call);
   const live = findLive(call, world);
   if (live === undefined) {
@@ -41,21 +30,15 @@ function putObject(object: JsonObject, { call, world, options }: Putting): Objec
 }
 
 /** @throws {StatusError} 404 for kinds that are only replaced. */
-function createByUpdate(next: JsonObject, { call, world, options }: Putting): Written {
+function createByUpdate(next: JsonObject, writing: Writing): Written {
+  const { call, world, options } = writing;
   const { resource } = call;
   if (!isCreatedByUpdate(resource) || call.subresource !== "") throw notFound(resource, call.name);
   const uid = textAt(next, "metadata", "uid") ?? "";
   if (uid !== "") throw missingUid(call, uid);
   const filled = resource.strategy.setDefaults(asNew(withoutVersion(next)));
   const tracked = trackWithinLimits(filled, () =>
-    trackUpdate({
-      live: undefined,
-      next: filled,
-      manager: options.manager,
-      subresource: "",
-      resource,
-      now: world.now(),
-    }),
+    trackUpdate({ ...writerOf(writing), live: undefined, next: filled }),
   );
   return insertObject(tracked, { call, world, isDryRun: options.isDryRun });
 }

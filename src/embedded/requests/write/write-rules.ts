@@ -10,8 +10,10 @@ import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import { withinTime } from "../../kinds/model/time-limit.ts";
+import type { Writer } from "../../ownership/tracked-resource.ts";
 import { checkSize } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
+import type { Writing } from "../call/options.ts";
 import type { Written } from "./creation.ts";
 
 /** Kinds that a `PUT` or an apply to a free name creates. */
@@ -108,4 +110,11 @@ function finalizerWarnings(
 export function trackWithinLimits(object: JsonObject, track: () => JsonObject): JsonObject {
   checkSize(object);
   return withinTime(track);
+}
+
+/** Who writes, when and through which endpoint, as `managedFields` records it. */
+export function writerOf({ call, world, options }: Writing): Writer & { readonly force: boolean } {
+  const { resource, subresource } = call;
+  const { manager, force } = options;
+  return { manager, force, subresource, resource, now: world.now() };
 }
