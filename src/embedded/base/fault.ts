@@ -48,3 +48,12 @@ export function duplicate(field: string, value: Json): Fault {
 export function missing(field: string, value: Json): Fault {
   return { kind: "not-found", field, value, detail: "" };
 }
+
+export function tooManyBytes(field: string, max: number): Fault {
+  return { kind: "too-long", field, detail: `may not be more than ${max} bytes` };
+}
+
+/** A wrong value that may be absent: the server then shows `null`. */
+export function invalidOrAbsent(field: string, value: Json | undefined, detail: string): Fault {
+  return value === undefined ? { kind: "invalid", field, detail } : invalid(field, value, detail);
+}

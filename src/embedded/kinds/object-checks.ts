@@ -91,7 +91,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
 
 /** What is checked of an object of a built-in kind but its metadata. @param kind - As `Deployment.apps`. */
 export function checkOf(kind: string): Check {
-  const check = CHECKS.get(kind) ?? noFaults;
+  const check = CHECKS.get(kind) ?? (() => []);
   return (object, world) => [...check(object, world), ...statusFaults(kind, object)];
 }
 
@@ -105,8 +105,4 @@ function podTemplateFaults(object: JsonObject): readonly Fault[] {
 
 function claimFaults(object: JsonObject): readonly Fault[] {
   return claimSpecFaults(objectAt(object, "spec") ?? {}, "spec");
-}
-
-function noFaults(): readonly Fault[] {
-  return [];
 }

@@ -1,5 +1,6 @@
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { invalidObject } from "../base/invalid-object.ts";
+import { PODS, placeIn } from "./model/collections.ts";
 import type { Resource } from "./model/resource.ts";
 
 type Answer = NonNullable<Resource["answer"]>;
@@ -51,12 +52,7 @@ function answerAccess(object: JsonObject): JsonObject {
 
 /** The pod goes to the node that the binding names. */
 function answerBinding(object: JsonObject, world: Parameters<Answer>[1]): JsonObject {
-  const place = {
-    group: "",
-    plural: "pods",
-    namespace: textAt(object, "metadata", "namespace") ?? "",
-    name: textAt(object, "metadata", "name") ?? "",
-  };
+  const place = placeIn(PODS, object);
   const pod = world.store.get(place);
   const nodeName = textAt(object, "target", "name");
   if (pod !== undefined && nodeName !== undefined) {

@@ -78,7 +78,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
 
 /** What of an object of a built-in kind must not change. @param kind - As `Deployment.apps`. */
 export function updateCheckOf(kind: string): Check {
-  return CHECKS.get(kind) ?? noFaults;
+  return CHECKS.get(kind) ?? (() => []);
 }
 
 /** As with jobs. What the cluster gave a node stays. */
@@ -179,8 +179,4 @@ function changed(next: JsonObject, live: JsonObject, fields: readonly string[]):
 function without(object: JsonObject, fields: ReadonlySet<string>): JsonObject {
   const rest = Object.entries(object).filter(([field]: [string, Json]) => !fields.has(field));
   return Object.fromEntries(rest);
-}
-
-function noFaults(): readonly Fault[] {
-  return [];
 }

@@ -10,7 +10,7 @@ import {
   isEmptySet,
   unionSets,
 } from "../../core/ownership/fields/field-set.ts";
-import { StatusError } from "../base/status-error.ts";
+import { internalError } from "../base/status-error.ts";
 import type { Conflict } from "./entries/conflict-error.ts";
 import {
   giveWay,
@@ -91,7 +91,7 @@ function readableManagers(managers: Managers, resource: TrackedResource): Manage
   const current = currentManagers(managers, resource);
   if (current.kind === "managers") return current.managers;
   const message = `request to convert CR to an invalid group/version: ${current.apiVersion}`;
-  throw new StatusError(500, { reason: "", message });
+  throw internalError(message);
 }
 
 function findConflicts(

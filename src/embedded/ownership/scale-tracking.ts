@@ -14,7 +14,7 @@ import {
   isEmptySet,
 } from "../../core/ownership/fields/field-set.ts";
 import type { FieldPath } from "../../core/ownership/fields/path.ts";
-import { StatusError } from "../base/status-error.ts";
+import { internalError } from "../base/status-error.ts";
 import { makeSchema } from "../schema/schema.ts";
 import { conflictError } from "./entries/conflict-error.ts";
 import {
@@ -142,7 +142,7 @@ function failureOf(config: JsonObject): string {
 function refuseCustom({ isCustom }: TrackedResource, failure: string): void {
   if (!isCustom) return;
   const why = "request to convert CR to an invalid group/version: autoscaling/v1";
-  throw new StatusError(500, { reason: "", message: `${failure} to proper version: ${why}` });
+  throw internalError(`${failure} to proper version: ${why}`);
 }
 
 const SCALE_VERSION = "autoscaling/v1";

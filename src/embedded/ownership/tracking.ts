@@ -8,7 +8,7 @@ import {
 } from "../../core/object/json.ts";
 import { apiVersionOf } from "../../core/object/object-id.ts";
 import { differenceSets, isEmptySet } from "../../core/ownership/fields/field-set.ts";
-import { badRequest, StatusError } from "../base/status-error.ts";
+import { badRequest, internalError } from "../base/status-error.ts";
 import { zeroOf } from "../schema/zero-value.ts";
 import { type Conflict, conflictError } from "./entries/conflict-error.ts";
 import { type Managers, NOBODY, UNKNOWN_MANAGER } from "./entries/field-manager.ts";
@@ -77,10 +77,9 @@ function checkTypes(
   const kind = `${resource.group}/${resource.version}, Kind=${resource.kind}`;
   const what = faults.length === 1 ? faults.join("") : ["errors:", ...faults].join("\n  ");
   // The server takes it for its own failure and gives no reason.
-  throw new StatusError(500, {
-    reason: "",
-    message: `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
-  });
+  throw internalError(
+    `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
+  );
 }
 
 /** Who owns the live object. What is live of an object without owners belongs to a manager that stands for all before. */

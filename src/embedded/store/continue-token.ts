@@ -1,5 +1,5 @@
 import { type Json, numberAt, textAt } from "../../core/object/json.ts";
-import { StatusError } from "../base/status-error.ts";
+import { badRequest, StatusError } from "../base/status-error.ts";
 
 /** Says of a token which layout it has. */
 const TOKEN_VERSION = "meta.k8s.io/v1";
@@ -103,8 +103,5 @@ function isClean(start: string): boolean {
 }
 
 function notValid(why: string): StatusError {
-  return new StatusError(400, {
-    reason: "BadRequest",
-    message: `invalid continue token: continue key is not valid: ${why}`,
-  });
+  return badRequest(`invalid continue token: continue key is not valid: ${why}`);
 }

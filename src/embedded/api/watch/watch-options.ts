@@ -1,4 +1,4 @@
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, forbidden, notSupported } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { isTrue, wholeNumber } from "../../requests/call/options.ts";
 import { readVersion } from "../../requests/call/resource-version.ts";
@@ -69,11 +69,11 @@ function checkMatch(
   const faults = [
     ...(sends === "unsaid" ? faultsWithoutInitial(match) : []),
     ...(sends !== "unsaid" && isOther
-      ? [forbidden(`sendInitialEvents requires setting ${MATCH} to ${NOT_OLDER}`)]
+      ? [forbidden(MATCH, `sendInitialEvents requires setting ${MATCH} to ${NOT_OLDER}`)]
       : []),
-    ...(match !== "" && isOther ? [unsupported(match)] : []),
+    ...(match !== "" && isOther ? [notSupported(MATCH, match, [NOT_OLDER])] : []),
     ...(match !== "" && isContinued
-      ? [forbidden(`${MATCH} is forbidden when continue is provided`)]
+      ? [forbidden(MATCH, `${MATCH} is forbidden when continue is provided`)]
       : []),
   ];
   if (faults.length === 0) return;
@@ -82,15 +82,7 @@ function checkMatch(
 
 function faultsWithoutInitial(match: string): readonly Fault[] {
   if (match === "") return [];
-  return [forbidden(`${MATCH} is forbidden for watch unless sendInitialEvents is provided`)];
-}
-
-function forbidden(detail: string): Fault {
-  return { kind: "forbidden", field: MATCH, detail };
-}
-
-function unsupported(value: string): Fault {
-  return { kind: "not-supported", field: MATCH, value, detail: "", supported: [NOT_OLDER] };
+  return [forbidden(MATCH, `${MATCH} is forbidden for watch unless sendInitialEvents is provided`)];
 }
 
 function readInteger(written: string | null): number | undefined {

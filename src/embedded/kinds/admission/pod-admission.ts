@@ -7,6 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { withoutStatus } from "../../base/fields.ts";
 import { forbidden } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { PODS } from "../model/collections.ts";
@@ -22,7 +23,7 @@ const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
  * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  */
 export function admitPod(pod: JsonObject, world: World): JsonObject {
-  const { status: _, ...rest } = pod;
+  const rest = withoutStatus(pod);
   const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, world) };
   const served = addServiceAccount({ ...rest, spec }, world);
   const tolerant = addTolerations(objectAt(served, "spec") ?? {});
@@ -52,10 +53,7 @@ function checkRuntimeClass(pod: JsonObject, world: World): void {
   if (name === undefined) return;
   const place = { group: "node.k8s.io", plural: "runtimeclasses", namespace: "", name };
   if (world.store.get(place) !== undefined) return;
-  throw forbidden(PODS, {
-    name: textAt(pod, "metadata", "name") ?? "",
-    why: `pod rejected: RuntimeClass "${name}" not found`,
-  });
+  throw refused(pod, `pod rejected: RuntimeClass "${name}" not found`);
 }
 
 function initialStatus(spec: JsonObject, now: number): JsonObject {

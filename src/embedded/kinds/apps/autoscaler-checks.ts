@@ -1,7 +1,7 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { choiceFaults, itemFaults } from "../syntax/field-checks.ts";
+import { choiceFaults, itemFaults, objectFaults, requiredFaults } from "../syntax/field-checks.ts";
 import { pathSegment } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
@@ -21,16 +21,15 @@ const PERIOD_MAX = 1800;
 /** @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/ */
 export function autoscalerFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
+  const behavior = objectAt(spec, "behavior") ?? {};
   return [
     ...countFaults(spec),
     ...referenceFaults(objectAt(spec, "scaleTargetRef") ?? {}, "spec.scaleTargetRef"),
     ...apiVersionFaults(spec),
     ...itemFaults(spec, "spec.metrics", metricFaults),
     ...zeroFaults(spec),
-    ...["scaleUp", "scaleDown"].flatMap((field) => {
-      const rules = objectAt(spec, "behavior", field);
-      return rules === undefined ? [] : rulesFaults(rules, `spec.behavior.${field}`);
-    }),
+    ...objectFaults(behavior, "spec.behavior.scaleUp", rulesFaults),
+    ...objectFaults(behavior, "spec.behavior.scaleDown", rulesFaults),
   ];
 }
 
@@ -49,12 +48,9 @@ function countFaults(spec: JsonObject): readonly Fault[] {
 }
 
 function referenceFaults(reference: JsonObject, at: string): readonly Fault[] {
-  return ["kind", "name"].flatMap((field) => {
-    const text = textAt(reference, field) ?? "";
-    return text === ""
-      ? [required(`${at}.${field}`)]
-      : pathSegment(text).map((each) => invalid(`${at}.${field}`, text, each));
-  });
+  return ["kind", "name"].flatMap((field) =>
+    requiredFaults(reference, `${at}.${field}`, pathSegment),
+  );
 }
 
 function apiVersionFaults(spec: JsonObject): readonly Fault[] {
@@ -91,10 +87,9 @@ function metricFaults(metric: JsonObject, at: string): readonly Fault[] {
     (name) => name !== field && objectAt(metric, name) !== undefined,
   );
   return [
-    ...(source === undefined ? [] : sourceFaults(source, `${at}.${field}`, field)),
     ...(source === undefined
       ? [required(`${at}.${field}`, "must populate information for the given metric source")]
-      : []),
+      : sourceFaults(source, `${at}.${field}`, field)),
     ...others.map((name) =>
       forbidden(`${at}.${name}`, "must populate the given metric source only"),
     ),

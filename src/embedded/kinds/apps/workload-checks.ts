@@ -12,6 +12,7 @@ import {
   isNoShare,
   itemFaults,
   negativeFaults,
+  optionalFaults,
   overAllFaults,
   shareFaults,
 } from "../syntax/field-checks.ts";
@@ -64,7 +65,6 @@ export function statefulSetFaults(object: JsonObject): readonly Fault[] {
   const policy = textAt(spec, "podManagementPolicy") ?? "";
   const retention = objectAt(spec, "persistentVolumeClaimRetentionPolicy") ?? {};
   const retained = "spec.persistentVolumeClaimRetentionPolicy";
-  const serviceName = textAt(spec, "serviceName") ?? "";
   return [
     ...(policy === "OrderedReady" || policy === "Parallel"
       ? []
@@ -75,9 +75,7 @@ export function statefulSetFaults(object: JsonObject): readonly Fault[] {
     ...negativeFaults(spec, "spec.replicas"),
     ...negativeFaults(spec, "spec.minReadySeconds"),
     ...negativeFaults(objectAt(spec, "ordinals") ?? {}, "spec.ordinals.start"),
-    ...(serviceName === ""
-      ? []
-      : labelName(serviceName).map((each) => invalid("spec.serviceName", serviceName, each))),
+    ...optionalFaults(spec, "spec.serviceName", labelName),
     ...statefulTemplateFaults(spec),
   ];
 }

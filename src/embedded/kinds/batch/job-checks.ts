@@ -8,7 +8,13 @@ import {
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { mismatchFaults, templateFaults } from "../pods/pod-spec-checks.ts";
-import { choiceFaults, fixed, itemFaults, negativeFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  fixed,
+  itemFaults,
+  negativeFaults,
+  objectFaults,
+} from "../syntax/field-checks.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 import { scheduleFault } from "./schedule-checks.ts";
 
@@ -215,7 +221,7 @@ function podFailureFaults(spec: JsonObject, at: string): readonly Fault[] {
     const isSaid = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
     return [
       ...(ACTIONS.includes(action) ? [] : [notSupported(`${path}.action`, action, ACTIONS)]),
-      ...(codes === undefined ? [] : exitCodeFaults(codes, `${path}.onExitCodes`)),
+      ...objectFaults(rule, `${path}.onExitCodes`, exitCodeFaults),
       ...(isSaid ? [] : [invalid(path, null, ONE_OF)]),
     ];
   });

@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
+import { type Fault, forbidden, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
-import { choiceFaults, itemFaults } from "../syntax/field-checks.ts";
+import { choiceFaults, itemFaults, requiredFaults } from "../syntax/field-checks.ts";
 import { labelName } from "../syntax/name-syntax.ts";
 
 /** Of a priority that people give; more is the system's. */
@@ -56,7 +56,9 @@ export function ingressClassFaults(object: JsonObject): readonly Fault[] {
   const controller = textAt(object, "spec", "controller") ?? "";
   const parameters = objectAt(object, "spec", "parameters");
   return [
-    ...(controller.length > CONTROLLER_MAX ? [tooLong("spec.controller")] : []),
+    ...(controller.length > CONTROLLER_MAX
+      ? [tooManyBytes("spec.controller", CONTROLLER_MAX)]
+      : []),
     ...(controller === "" ? [required("spec.controller")] : []),
     ...(controller === "" || DOMAIN_PATH.test(controller)
       ? []
@@ -75,9 +77,7 @@ function parameterFaults(parameters: JsonObject, at: string): readonly Fault[] {
   const scope = textAt(parameters, "scope");
   const namespace = textAt(parameters, "namespace") ?? "";
   return [
-    ...["kind", "name"].flatMap((field) =>
-      (textAt(parameters, field) ?? "") === "" ? [required(`${at}.${field}`)] : [],
-    ),
+    ...["kind", "name"].flatMap((field) => requiredFaults(parameters, `${at}.${field}`)),
     ...choiceFaults(parameters, `${at}.scope`, ["Cluster", "Namespace"]),
     ...(scope === "Namespace" && namespace === ""
       ? [required(`${at}.namespace`, "`parameters.scope` is set to 'Namespace'")]
@@ -86,8 +86,4 @@ function parameterFaults(parameters: JsonObject, at: string): readonly Fault[] {
       ? [forbidden(`${at}.namespace`, "`parameters.scope` is set to 'Cluster'")]
       : []),
   ];
-}
-
-function tooLong(field: string): Fault {
-  return { kind: "too-long", field, detail: `may not be more than ${CONTROLLER_MAX} bytes` };
 }

@@ -1,5 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
+import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { configKey } from "../syntax/name-syntax.ts";
 
 /** Bytes of all values of a ConfigMap or a Secret. */
@@ -102,8 +102,7 @@ function sizeOf(data: JsonObject, encoding: "utf8" | "base64"): number {
 }
 
 function sizeFaults(size: number, field: string): readonly Fault[] {
-  if (size <= SIZE_MAX) return [];
-  return [{ kind: "too-long", field, detail: `may not be more than ${SIZE_MAX} bytes` }];
+  return size <= SIZE_MAX ? [] : [tooManyBytes(field, SIZE_MAX)];
 }
 
 function inOrder(data: JsonObject): readonly string[] {

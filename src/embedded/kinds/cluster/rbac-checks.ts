@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
-import { itemFaults } from "../syntax/field-checks.ts";
+import { itemFaults, optionalFaults, requiredFaults } from "../syntax/field-checks.ts";
 import { pathSegment } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
@@ -98,13 +98,10 @@ function bindingFaults(object: JsonObject, kinds: readonly string[]): readonly F
   const reference = objectAt(object, "roleRef") ?? {};
   const group = textAt(reference, "apiGroup") ?? "";
   const kind = textAt(reference, "kind") ?? "";
-  const name = textAt(reference, "name") ?? "";
   return [
     ...(group === GROUP ? [] : [notSupported("roleRef.apiGroup", group, [GROUP])]),
     ...(kinds.includes(kind) ? [] : [notSupported("roleRef.kind", kind, kinds)]),
-    ...(name === ""
-      ? [required("roleRef.name")]
-      : pathSegment(name).map((each) => invalid("roleRef.name", name, each))),
+    ...requiredFaults(reference, "roleRef.name", pathSegment),
     ...itemFaults(object, "subjects", (subject, path) =>
       subjectFaults(subject, path, { isNamespaced: kinds.includes("Role") }),
     ),
@@ -127,11 +124,10 @@ function subjectFaults(
 }
 
 function accountFaults(subject: JsonObject, at: string, isNamespaced: boolean): readonly Fault[] {
-  const name = textAt(subject, "name") ?? "";
   const group = textAt(subject, "apiGroup") ?? "";
   const hasNamespace = (textAt(subject, "namespace") ?? "") !== "";
   return [
-    ...(name === "" ? [] : subdomainName(name).map((each) => invalid(`${at}.name`, name, each))),
+    ...optionalFaults(subject, `${at}.name`, subdomainName),
     ...(group === "" ? [] : [notSupported(`${at}.apiGroup`, group, [""])]),
     ...(isNamespaced || hasNamespace ? [] : [required(`${at}.namespace`)]),
   ];

@@ -1,4 +1,4 @@
-import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
 import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
@@ -6,8 +6,10 @@ import {
   choiceFaults,
   itemFaults,
   negativeFaults,
+  objectFaults,
   overAllFaults,
   shareFaults,
+  textFaults,
 } from "../syntax/field-checks.ts";
 import { addressRange } from "../syntax/name-syntax.ts";
 import { EFFECTS } from "../syntax/scheduling-checks.ts";
@@ -29,7 +31,6 @@ export function disruptionBudgetFaults(object: JsonObject): readonly Fault[] {
     MaxUnavailable: maxUnavailable ?? null,
     UnhealthyPodEvictionPolicy: spec["unhealthyPodEvictionPolicy"] ?? null,
   };
-  const selector = objectAt(spec, "selector");
   return [
     ...(minAvailable !== undefined && maxUnavailable !== undefined
       ? [invalid("spec", both, "minAvailable and maxUnavailable cannot be both set")]
@@ -40,7 +41,7 @@ export function disruptionBudgetFaults(object: JsonObject): readonly Fault[] {
       return [...shareFaults(`spec.${field}`, share), ...overAllFaults(`spec.${field}`, share)];
     }),
     ...choiceFaults(spec, "spec.unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"]),
-    ...(selector === undefined ? [] : selectorFaults(selector, "spec.selector")),
+    ...objectFaults(spec, "spec.selector", selectorFaults),
   ];
 }
 
@@ -109,10 +110,7 @@ export function nodeFaults(object: JsonObject): readonly Fault[] {
         ...(isTaken ? [takenTaint(taint, path)] : []),
       ];
     }),
-    ...listAt(spec, "podCIDRs").flatMap((each, index) => {
-      const range = typeof each === "string" ? each : "";
-      return addressRange(range).map((fault) => invalid(`spec.podCIDRs[${index}]`, range, fault));
-    }),
+    ...textFaults(spec, "spec.podCIDRs", addressRange),
   ];
 }
 

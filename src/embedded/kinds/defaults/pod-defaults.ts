@@ -138,8 +138,7 @@ function containerRequests(
   spec: JsonObject,
   { containers, name }: { readonly containers: string; readonly name: string },
 ): string[] {
-  return listAt(spec, containers).flatMap((each) => {
-    const amount = textAt(each, "resources", "requests", name);
-    return amount === undefined ? [] : [amount];
-  });
+  return listAt(spec, containers).flatMap(
+    (each) => textAt(each, "resources", "requests", name) ?? [],
+  );
 }

@@ -11,7 +11,7 @@ import {
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { withinTime } from "../model/time-limit.ts";
-import { textFaults } from "../syntax/field-checks.ts";
+import { requiredFaults, textFaults } from "../syntax/field-checks.ts";
 import { oldLabelName } from "../syntax/name-syntax.ts";
 import {
   columnFaults,
@@ -129,8 +129,8 @@ function namesFaults(names: JsonObject, at: string): readonly Fault[] {
   const kind = textAt(names, "kind") ?? "";
   const listKind = textAt(names, "listKind") ?? "";
   return [
-    ...textNameFaults(names, `${at}.plural`),
-    ...textNameFaults(names, `${at}.singular`),
+    ...requiredFaults(names, `${at}.plural`, oldLabelName),
+    ...requiredFaults(names, `${at}.singular`, oldLabelName),
     ...mixedNameFaults(kind, `${at}.kind`),
     ...mixedNameFaults(listKind, `${at}.listKind`),
     ...textFaults(names, `${at}.shortNames`, oldLabelName),
@@ -139,11 +139,6 @@ function namesFaults(names: JsonObject, at: string): readonly Fault[] {
       : []),
     ...textFaults(names, `${at}.categories`, oldLabelName),
   ];
-}
-
-function textNameFaults(names: JsonObject, at: string): readonly Fault[] {
-  const name = textAt(names, at.slice(at.lastIndexOf(".") + 1)) ?? "";
-  return name === "" ? [required(at)] : oldLabelName(name).map((each) => invalid(at, name, each));
 }
 
 function mixedNameFaults(name: string, at: string): readonly Fault[] {

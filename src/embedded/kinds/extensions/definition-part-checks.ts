@@ -14,6 +14,7 @@ import {
   notSupported,
   required,
 } from "../../base/fault.ts";
+import { fieldOf, requiredFaults } from "../syntax/field-checks.ts";
 import { clientFaults } from "./webhook-checks.ts";
 
 const COLUMN_TYPES = ["boolean", "date", "integer", "number", "string"];
@@ -101,7 +102,7 @@ function unusedFaults(
 }
 
 function pathFaults(scale: JsonObject, at: string, roots: readonly string[]): readonly Fault[] {
-  const path = textAt(scale, at.slice(at.lastIndexOf(".") + 1)) ?? "";
+  const path = textAt(scale, fieldOf(at)) ?? "";
   if (path === "") return [required(at)];
   if (!SIMPLE_PATH.test(path)) {
     return [invalid(at, path, "must be a simple json path starting with .")];
@@ -114,7 +115,7 @@ function columnFault(column: JsonObject, at: string): readonly Fault[] {
   const path = textAt(column, "jsonPath") ?? "";
   const simple = "must be a simple json path starting with .";
   return [
-    ...((textAt(column, "name") ?? "") === "" ? [required(`${at}.name`)] : []),
+    ...requiredFaults(column, `${at}.name`),
     ...columnTypeFaults(textAt(column, "type") ?? "", `${at}.type`),
     ...columnFormatFaults(textAt(column, "format") ?? "", `${at}.format`),
     ...(path === "" ? [required(`${at}.JSONPath`)] : []),

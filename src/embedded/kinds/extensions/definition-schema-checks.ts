@@ -11,6 +11,7 @@ import { schemaOfValue } from "../../schema/crd-schema.ts";
 import { decodeCustom } from "../../schema/decoding/object-decoder.ts";
 import { compilePattern } from "../../schema/scalars/text-format.ts";
 import { checkValue } from "../../schema/validation/value-checks.ts";
+import { objectFaults } from "../syntax/field-checks.ts";
 import { listTypeFaults } from "./list-type-checks.ts";
 
 const TYPES = ["array", "boolean", "integer", "number", "object", "string"];
@@ -221,7 +222,6 @@ function innerFaults(schema: JsonObject, at: string): readonly Fault[] {
 /** `allOf` and its like say more about values, not what they are. */
 function junctorsFaults(schema: JsonObject, at: string): readonly Fault[] {
   const isIntOrText = schema["x-kubernetes-int-or-string"] === true;
-  const not = objectAt(schema, "not");
   return [
     ...["allOf", "anyOf", "oneOf"].flatMap((junctor) =>
       listAt(schema, junctor).flatMap((each, index) =>
@@ -230,12 +230,11 @@ function junctorsFaults(schema: JsonObject, at: string): readonly Fault[] {
           : [],
       ),
     ),
-    ...(not === undefined ? [] : junctorFaults(not, `${at}.not`)),
+    ...objectFaults(schema, `${at}.not`, junctorFaults),
   ];
 }
 
 function junctorFaults(schema: JsonObject, at: string): readonly Fault[] {
-  const items = objectAt(schema, "items");
   return [
     ...OUTSIDE.filter(([keyword]) => schema[keyword] !== undefined).map(([keyword, text]) =>
       forbidden(`${at}.${keyword}`, text),
@@ -243,7 +242,7 @@ function junctorFaults(schema: JsonObject, at: string): readonly Fault[] {
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
       isJsonObject(property) ? junctorFaults(property, `${at}.properties[${name}]`) : [],
     ),
-    ...(items === undefined ? [] : junctorFaults(items, `${at}.items`)),
+    ...objectFaults(schema, `${at}.items`, junctorFaults),
     ...junctorsFaults(schema, at),
   ];
 }

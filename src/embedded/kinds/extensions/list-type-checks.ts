@@ -1,5 +1,12 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type Fault,
+  forbidden,
+  invalid,
+  invalidOrAbsent,
+  notSupported,
+  required,
+} from "../../base/fault.ts";
 
 const SCALARS = ["string", "integer", "number", "boolean"];
 
@@ -58,14 +65,9 @@ function setFaults(items: JsonObject | undefined, at: string): readonly Fault[] 
     ...(items["nullable"] === true
       ? [forbidden(`${at}.nullable`, `cannot be nullable when ${LIST} is set`)]
       : []),
-    ...(isLoose ? [looseFault(`${at}.${MAP}`, items[MAP], text)] : []),
-    ...(isLooseList ? [looseFault(`${at}.${LIST}`, items[LIST], text)] : []),
+    ...(isLoose ? [invalidOrAbsent(`${at}.${MAP}`, items[MAP], text)] : []),
+    ...(isLooseList ? [invalidOrAbsent(`${at}.${LIST}`, items[LIST], text)] : []),
   ];
-}
-
-function looseFault(field: string, value: JsonObject[string] | undefined, detail: string): Fault {
-  const fault: Fault = { kind: "invalid", field, detail };
-  return value === undefined ? fault : { ...fault, value };
 }
 
 /** Items of a map are found by their keys, which each of them has. */

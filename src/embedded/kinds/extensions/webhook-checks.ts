@@ -1,7 +1,13 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
-import { choiceFaults, itemFaults, PORT_MAX } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  fieldOf,
+  itemFaults,
+  PORT_MAX,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 const REVIEW_VERSIONS = ["v1", "v1beta1"];
@@ -100,7 +106,7 @@ function ruleFaults(rule: JsonObject, at: string): readonly Fault[] {
 }
 
 function textsFaults(rule: JsonObject, at: string, what: string): readonly Fault[] {
-  const field = at.slice(at.lastIndexOf(".") + 1);
+  const field = fieldOf(at);
   const texts = listAt(rule, field);
   const isCrowded = texts.includes("*") && texts.length > 1;
   return [
@@ -139,9 +145,7 @@ function serviceFaults(service: JsonObject, at: string): readonly Fault[] {
   const path = textAt(service, "path");
   const isPort = port === undefined || (port >= 1 && port <= PORT_MAX);
   return [
-    ...["name", "namespace"].flatMap((field) =>
-      (textAt(service, field) ?? "") === "" ? [required(`${at}.${field}`)] : [],
-    ),
+    ...["name", "namespace"].flatMap((field) => requiredFaults(service, `${at}.${field}`)),
     ...(isPort
       ? []
       : [invalid(`${at}.port`, port, "port is not valid: must be between 1 and 65535, inclusive")]),

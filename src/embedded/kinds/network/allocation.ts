@@ -8,7 +8,7 @@ import {
 } from "../../../core/object/json.ts";
 import { type Fault, invalid } from "../../base/fault.ts";
 import { definedOnly, withoutStatus } from "../../base/fields.ts";
-import { StatusError } from "../../base/status-error.ts";
+import { internalError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";
 import type { World } from "../model/resource.ts";
 import { itemFaults } from "../syntax/field-checks.ts";
@@ -43,7 +43,7 @@ function checkTwice(service: JsonObject): void {
   for (const port of servicePorts(service)) {
     const key = `${textAt(port, "protocol") ?? ""} ${numberAt(port, "nodePort") ?? 0}`;
     if (seen.has(key) && !key.endsWith(" 0")) {
-      throw new StatusError(500, { reason: "", message: `duplicate nodePort: {${key}}` });
+      throw internalError(`duplicate nodePort: {${key}}`);
     }
     seen.add(key);
   }

@@ -2,7 +2,13 @@ import { isIPv4, isIPv6 } from "node:net";
 import { type JsonObject, listAt, numberAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
-import { choiceFaults, itemFaults, PROTOCOLS, portNumberFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  itemFaults,
+  optionalFaults,
+  PROTOCOLS,
+  portNumberFaults,
+} from "../syntax/field-checks.ts";
 import { address, labelName } from "../syntax/name-syntax.ts";
 import { specialAddressFaults } from "./service-checks.ts";
 
@@ -27,7 +33,7 @@ export function endpointSliceFaults(object: JsonObject): readonly Fault[] {
       const isTaken = names.has(name);
       names.add(name);
       return [
-        ...(name === "" ? [] : labelName(name).map((each) => invalid(`${path}.name`, name, each))),
+        ...optionalFaults(port, `${path}.name`, labelName),
         ...(isTaken ? [duplicate(`${path}.name`, name)] : []),
         ...choiceFaults(port, `${path}.protocol`, PROTOCOLS),
       ];
@@ -49,7 +55,7 @@ export function endpointsFaults(object: JsonObject): readonly Fault[] {
         const name = textAt(port, "name") ?? "";
         return [
           ...(name === "" && isNamed ? [required(`${at}.name`)] : []),
-          ...(name === "" ? [] : labelName(name).map((each) => invalid(`${at}.name`, name, each))),
+          ...optionalFaults(port, `${at}.name`, labelName),
           ...portNumberFaults(`${at}.port`, numberAt(port, "port") ?? 0),
           ...choiceFaults(port, `${at}.protocol`, PROTOCOLS),
         ];

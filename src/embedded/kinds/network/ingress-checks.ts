@@ -7,9 +7,16 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
+import { type Fault, invalid, invalidOrAbsent, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
-import { choiceFaults, itemFaults, portNumberFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  itemFaults,
+  objectFaults,
+  optionalFaults,
+  portNumberFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { oldLabelName, portName, wildcardName } from "../syntax/name-syntax.ts";
 
 const PATH_TYPES = ["Exact", "ImplementationSpecific", "Prefix"];
@@ -26,17 +33,20 @@ export function ingressFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
   const backend = objectAt(spec, "defaultBackend");
   const className = textAt(spec, "ingressClassName");
+  const text = "either `defaultBackend` or `rules` must be specified";
   const isEmpty = listAt(spec, "rules").length === 0 && backend === undefined;
   return [
-    ...(isEmpty ? [nothing("spec", "either `defaultBackend` or `rules` must be specified")] : []),
-    ...(backend === undefined ? [] : backendFaults(backend, "spec.defaultBackend")),
+    ...(isEmpty ? [invalidOrAbsent("spec", undefined, text)] : []),
+    ...objectFaults(spec, "spec.defaultBackend", backendFaults),
     ...itemFaults(spec, "spec.rules", ruleFaults),
     ...itemFaults(spec, "spec.tls", (tls, path) =>
       listAt(tls, "hosts").flatMap((each, index) =>
         hostNameFaults(typeof each === "string" ? each : "", `${path}.hosts[${index}]`),
       ),
     ),
-    ...itemFaults(spec, "spec.tls", secretFaults),
+    ...itemFaults(spec, "spec.tls", (tls, at) =>
+      optionalFaults(tls, `${at}.secretName`, subdomainName),
+    ),
     ...(className === undefined
       ? []
       : subdomainName(className).map((each) => invalid("spec.ingressClassName", className, each))),
@@ -44,22 +54,11 @@ export function ingressFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-function nothing(field: string, detail: string): Fault {
-  return { kind: "invalid", field, detail };
-}
-
 function annotationFaults(object: JsonObject, className: string | undefined): readonly Fault[] {
   const annotated = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
   if (className === undefined || annotated === undefined || annotated === className) return [];
   const text = "must match `ingressClassName` when both are specified";
   return [invalid(`annotations.${CLASS_ANNOTATION}`, annotated, text)];
-}
-
-function secretFaults(tls: JsonObject, at: string): readonly Fault[] {
-  const name = textAt(tls, "secretName") ?? "";
-  return name === ""
-    ? []
-    : subdomainName(name).map((each) => invalid(`${at}.secretName`, name, each));
 }
 
 function ruleFaults(rule: JsonObject, at: string): readonly Fault[] {
@@ -117,19 +116,14 @@ function backendFaults(backend: JsonObject, at: string): readonly Fault[] {
   }
   if (service !== undefined) return serviceFaults(service, at);
   if (isJsonObject(resource)) {
-    return ["kind", "name"].flatMap((field) =>
-      (textAt(resource, field) ?? "") === "" ? [required(`${at}.resource.${field}`)] : [],
-    );
+    return ["kind", "name"].flatMap((field) => requiredFaults(resource, `${at}.resource.${field}`));
   }
   return [invalid(at, "", "resource or service backend is required")];
 }
 
 function serviceFaults(service: JsonObject, at: string): readonly Fault[] {
-  const name = textAt(service, "name") ?? "";
   return [
-    ...(name === ""
-      ? [required(`${at}.service.name`)]
-      : oldLabelName(name).map((each) => invalid(`${at}.service.name`, name, each))),
+    ...requiredFaults(service, `${at}.service.name`, oldLabelName),
     ...portFaults(objectAt(service, "port") ?? {}, at),
   ];
 }

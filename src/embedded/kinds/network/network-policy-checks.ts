@@ -1,7 +1,7 @@
 import { BlockList, isIP } from "node:net";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
-import { choiceFaults, itemFaults, portFaults } from "../syntax/field-checks.ts";
+import { choiceFaults, itemFaults, objectFaults, portFaults } from "../syntax/field-checks.ts";
 import { addressRange } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
@@ -68,9 +68,9 @@ function peerFaults(peer: JsonObject, at: string): readonly Fault[] {
     return [forbidden(at, "may not specify both ipBlock and another peer")];
   }
   return [
-    ...(pods === undefined ? [] : selectorFaults(pods, `${at}.podSelector`)),
-    ...(namespaces === undefined ? [] : selectorFaults(namespaces, `${at}.namespaceSelector`)),
-    ...(block === undefined ? [] : blockFaults(block, `${at}.ipBlock`)),
+    ...objectFaults(peer, `${at}.podSelector`, selectorFaults),
+    ...objectFaults(peer, `${at}.namespaceSelector`, selectorFaults),
+    ...objectFaults(peer, `${at}.ipBlock`, blockFaults),
   ];
 }
 

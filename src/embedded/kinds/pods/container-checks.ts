@@ -7,7 +7,14 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, missing, required } from "../../base/fault.ts";
-import { choiceFaults, itemFaults, PROTOCOLS, portNumberFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  itemFaults,
+  optionalFaults,
+  PROTOCOLS,
+  portNumberFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { labelName, portName, relativePath } from "../syntax/name-syntax.ts";
 import { environmentFaults } from "./environment-checks.ts";
 import { lifecycleFaults, probesFaults } from "./handler-checks.ts";
@@ -63,7 +70,7 @@ export function containersFaults(
 
 function commonFaults(container: JsonObject, at: string, shared: Shared): readonly Fault[] {
   return [
-    ...nameFaults(container, at),
+    ...requiredFaults(container, `${at}.name`, labelName),
     ...imageFaults(container, at),
     ...choiceFaults(container, `${at}.terminationMessagePolicy`, MESSAGE_POLICIES),
     ...containerPortFaults(container, at),
@@ -74,12 +81,6 @@ function commonFaults(container: JsonObject, at: string, shared: Shared): readon
     ...resizeFaults(container, at),
     ...containerSecurityFaults(container, `${at}.securityContext`),
   ];
-}
-
-function nameFaults(container: JsonObject, at: string): readonly Fault[] {
-  const name = textAt(container, "name") ?? "";
-  if (name === "") return [required(`${at}.name`)];
-  return labelName(name).map((each) => invalid(`${at}.name`, name, each));
 }
 
 function takenFaults(container: JsonObject, at: string, names: Set<string>): readonly Fault[] {
@@ -110,7 +111,7 @@ function containerPortFaults(container: JsonObject, at: string): readonly Fault[
     const isTaken = name !== "" && portName(name).length === 0 && names.has(name);
     names.add(name);
     return [
-      ...(name === "" ? [] : portName(name).map((each) => invalid(`${path}.name`, name, each))),
+      ...optionalFaults(port, `${path}.name`, portName),
       ...(isTaken ? [duplicate(`${path}.name`, name)] : []),
       ...(numberAt(port, "containerPort") === 0 || port["containerPort"] === undefined
         ? [required(`${path}.containerPort`)]
@@ -167,7 +168,7 @@ function mountFaults(
     }),
     ...itemFaults(container, `${at}.volumeDevices`, (device, path) => [
       ...volumeNameFaults(device, path, volumes),
-      ...((textAt(device, "devicePath") ?? "") === "" ? [required(`${path}.devicePath`)] : []),
+      ...requiredFaults(device, `${path}.devicePath`),
     ]),
   ];
 }

@@ -2,7 +2,12 @@ import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts"
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
-import { itemFaults } from "../syntax/field-checks.ts";
+import {
+  itemFaults,
+  objectFaults,
+  optionalFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { configKey, environmentName } from "../syntax/name-syntax.ts";
 
 /** Fields that an environment variable may take its value from. */
@@ -34,11 +39,8 @@ export function environmentFaults(container: JsonObject, at: string): readonly F
 }
 
 function variableFaults(variable: JsonObject, at: string): readonly Fault[] {
-  const name = textAt(variable, "name") ?? "";
   return [
-    ...(name === ""
-      ? [required(`${at}.name`)]
-      : environmentName(name).map((each) => invalid(`${at}.name`, name, each))),
+    ...requiredFaults(variable, `${at}.name`, environmentName),
     ...valueFromFaults(variable, `${at}.valueFrom`),
   ];
 }
@@ -47,16 +49,18 @@ function valueFromFaults(variable: JsonObject, at: string): readonly Fault[] {
   const from = objectAt(variable, "valueFrom");
   if (from === undefined) return [];
   const sources = [
-    ...part(from, "fieldRef", (each) => fieldReferenceFaults(each, `${at}.fieldRef`, POD_FIELDS)),
-    ...part(from, "resourceFieldRef", (each) =>
-      resourceReferenceFaults(each, `${at}.resourceFieldRef`, { isContainerNamed: false }),
+    ...objectFaults(from, `${at}.fieldRef`, (each, path) =>
+      fieldReferenceFaults(each, path, POD_FIELDS),
     ),
-    ...part(from, "configMapKeyRef", (each) => keyFaults(each, `${at}.configMapKeyRef`)),
-    ...part(from, "secretKeyRef", (each) => keyFaults(each, `${at}.secretKeyRef`)),
+    ...objectFaults(from, `${at}.resourceFieldRef`, (each, path) =>
+      resourceReferenceFaults(each, path, { isContainerNamed: false }),
+    ),
+    ...objectFaults(from, `${at}.configMapKeyRef`, keyFaults),
+    ...objectFaults(from, `${at}.secretKeyRef`, keyFaults),
   ];
   const count = Object.keys(from).length;
   return [
-    ...sources.flat(),
+    ...sources,
     ...(count === 0 ? [invalid(at, "", ONE_OF)] : []),
     ...(count > 0 && (textAt(variable, "value") ?? "") !== ""
       ? [invalid(at, "", "may not be specified when `value` is not empty")]
@@ -65,39 +69,21 @@ function valueFromFaults(variable: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-function part(
-  from: JsonObject,
-  field: string,
-  check: (source: JsonObject) => readonly Fault[],
-): readonly Fault[] {
-  const source = objectAt(from, field);
-  return source === undefined ? [] : check(source);
-}
-
 function keyFaults(reference: JsonObject, at: string): readonly Fault[] {
   const name = textAt(reference, "name") ?? "";
-  const key = textAt(reference, "key") ?? "";
   return [
     ...subdomainName(name).map((each) => invalid(`${at}.name`, name, each)),
-    ...(key === ""
-      ? [required(`${at}.key`)]
-      : configKey(key).map((each) => invalid(`${at}.key`, key, each))),
+    ...requiredFaults(reference, `${at}.key`, configKey),
   ];
 }
 
 function sourceFaults(source: JsonObject, at: string, list: string): readonly Fault[] {
-  const prefix = textAt(source, "prefix") ?? "";
   const references = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
   return [
-    ...(prefix === ""
-      ? []
-      : environmentName(prefix).map((each) => invalid(`${at}.prefix`, prefix, each))),
-    ...references.flatMap((field) => {
-      const name = textAt(source, field, "name") ?? "";
-      return name === ""
-        ? [required(`${at}.${field}.name`)]
-        : subdomainName(name).map((each) => invalid(`${at}.${field}.name`, name, each));
-    }),
+    ...optionalFaults(source, `${at}.prefix`, environmentName),
+    ...references.flatMap((field) =>
+      requiredFaults(objectAt(source, field) ?? {}, `${at}.${field}.name`, subdomainName),
+    ),
     ...(references.length === 0
       ? [invalid(list, "", "must specify one of: `configMapRef` or `secretRef`")]
       : []),

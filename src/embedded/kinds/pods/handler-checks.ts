@@ -1,18 +1,14 @@
-import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  numberAt,
-  objectAt,
-  textAt,
-} from "../../../core/object/json.ts";
-import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
+import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { type Fault, invalid, required } from "../../base/fault.ts";
 import {
   choiceFaults,
   itemFaults,
   negativeFaults,
+  type ObjectCheck,
+  oneOfFaults,
   portFaults,
   portNumberFaults,
+  requiredFaults,
 } from "../syntax/field-checks.ts";
 import { headerName } from "../syntax/name-syntax.ts";
 
@@ -26,16 +22,14 @@ const FIGURES = [
 
 const SCHEMES = ["HTTP", "HTTPS"];
 
-type Check = (handler: JsonObject, at: string) => readonly Fault[];
-
-const PROBE_HANDLERS: readonly (readonly [string, Check])[] = [
+const PROBE_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
   ["exec", execFaults],
   ["httpGet", httpGetFaults],
   ["tcpSocket", tcpSocketFaults],
   ["grpc", grpcFaults],
 ];
 
-const HOOK_HANDLERS: readonly (readonly [string, Check])[] = [
+const HOOK_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
   ["exec", execFaults],
   ["httpGet", httpGetFaults],
   ["tcpSocket", tcpSocketFaults],
@@ -88,17 +82,9 @@ function probeFaults(container: JsonObject, at: string, field: string): readonly
 function handlerFaults(
   owner: JsonObject,
   at: string,
-  handlers: readonly (readonly [string, Check])[],
+  handlers: readonly (readonly [string, ObjectCheck])[],
 ): readonly Fault[] {
-  const given = [...handlers, ["sleep", () => []] as const].filter(([field]) =>
-    isJsonObject(owner[field]),
-  );
-  if (given.length === 0) return [required(at, "must specify a handler type")];
-  return given.flatMap(([field, check], index) =>
-    index === 0
-      ? check(objectAt(owner, field) ?? {}, `${at}.${field}`)
-      : [forbidden(`${at}.${field}`, "may not specify more than 1 handler type")],
-  );
+  return oneOfFaults(owner, at, [...handlers, ["sleep", () => []]], "handler type");
 }
 
 function execFaults(handler: JsonObject, at: string): readonly Fault[] {
@@ -107,7 +93,7 @@ function execFaults(handler: JsonObject, at: string): readonly Fault[] {
 
 function httpGetFaults(handler: JsonObject, at: string): readonly Fault[] {
   return [
-    ...((textAt(handler, "path") ?? "") === "" ? [required(`${at}.path`)] : []),
+    ...requiredFaults(handler, `${at}.path`),
     ...portFaults(`${at}.port`, handler["port"] ?? 0),
     ...choiceFaults(handler, `${at}.scheme`, SCHEMES),
     ...itemFaults(handler, `${at}.httpHeaders`, (header) => {

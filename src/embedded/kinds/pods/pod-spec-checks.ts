@@ -1,8 +1,15 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import {
+  type Fault,
+  forbidden,
+  invalid,
+  invalidOrAbsent,
+  notSupported,
+  required,
+} from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
-import { choiceFaults, itemFaults, textFaults } from "../syntax/field-checks.ts";
+import { choiceFaults, itemFaults, optionalFaults, textFaults } from "../syntax/field-checks.ts";
 import { address, labelName, searchDomain } from "../syntax/name-syntax.ts";
 import { affinityFaults, spreadFaults, tolerationFaults } from "../syntax/scheduling-checks.ts";
 import { isSelected, labelFaults } from "../syntax/selector.ts";
@@ -44,8 +51,8 @@ function nameFaults(spec: JsonObject, at: string): readonly Fault[] {
   const seconds = numberAt(spec, "activeDeadlineSeconds");
   const isTimed = seconds === undefined || (seconds >= 1 && seconds <= SECONDS_MAX);
   return [
-    ...nameFault(spec, `${at}.serviceAccountName`, subdomainName),
-    ...nameFault(spec, `${at}.nodeName`, subdomainName),
+    ...optionalFaults(spec, `${at}.serviceAccountName`, subdomainName),
+    ...optionalFaults(spec, `${at}.nodeName`, subdomainName),
     ...(isTimed
       ? []
       : [
@@ -55,8 +62,8 @@ function nameFaults(spec: JsonObject, at: string): readonly Fault[] {
             `must be between 1 and ${SECONDS_MAX}, inclusive`,
           ),
         ]),
-    ...nameFault(spec, `${at}.hostname`, labelName),
-    ...nameFault(spec, `${at}.subdomain`, labelName),
+    ...optionalFaults(spec, `${at}.hostname`, labelName),
+    ...optionalFaults(spec, `${at}.subdomain`, labelName),
   ];
 }
 
@@ -64,23 +71,14 @@ function classFaults(spec: JsonObject, at: string): readonly Fault[] {
   const overhead = objectAt(spec, "overhead");
   const system = textAt(spec, "os", "name");
   return [
-    ...nameFault(spec, `${at}.priorityClassName`, subdomainName),
-    ...nameFault(spec, `${at}.runtimeClassName`, subdomainName),
+    ...optionalFaults(spec, `${at}.priorityClassName`, subdomainName),
+    ...optionalFaults(spec, `${at}.runtimeClassName`, subdomainName),
     ...choiceFaults(spec, `${at}.preemptionPolicy`, ["Never", "PreemptLowerPriority"]),
     ...(overhead === undefined ? [] : resourceFaults({ limits: overhead }, `${at}.overhead`)),
     ...(system === undefined || system === "linux" || system === "windows"
       ? []
       : [notSupported(`${at}.os`, system, ["linux", "windows"])]),
   ];
-}
-
-function nameFault(
-  spec: JsonObject,
-  at: string,
-  syntax: (text: string) => readonly string[],
-): readonly Fault[] {
-  const name = textAt(spec, at.slice(at.lastIndexOf(".") + 1)) ?? "";
-  return name === "" ? [] : syntax(name).map((each) => invalid(at, name, each));
 }
 
 function dnsFaults(spec: JsonObject, at: string): readonly Fault[] {
@@ -168,9 +166,7 @@ export function mismatchFaults(
 ): readonly Fault[] {
   if (isSelected(template, selector)) return [];
   const labels = objectAt(template, "metadata", "labels");
-  const field = `${at}.metadata.labels`;
-  const fault: Fault = { kind: "invalid", field, detail: NO_MATCH };
-  return [labels === undefined ? fault : { ...fault, value: labels }];
+  return [invalidOrAbsent(`${at}.metadata.labels`, labels, NO_MATCH)];
 }
 
 /** Pods that run on, as all but those of jobs do. @param kind - As the server names it in its message. */

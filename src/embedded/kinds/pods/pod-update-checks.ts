@@ -8,7 +8,8 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
-import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
+import { type Fault, forbidden, invalid } from "../../base/fault.ts";
+import { requiredFaults } from "../syntax/field-checks.ts";
 
 const ALLOWED =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
@@ -37,7 +38,7 @@ export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fa
 /** An image that is missing is named once more than for a new pod. */
 function imageFaults(spec: JsonObject, list: string): readonly Fault[] {
   return listAt(spec, list).flatMap((container, index) =>
-    (textAt(container, "image") ?? "") === "" ? [required(`spec.${list}[${index}].image`)] : [],
+    requiredFaults(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
   );
 }
 

@@ -1,16 +1,17 @@
-import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  numberAt,
-  objectAt,
-  textAt,
-} from "../../../core/object/json.ts";
+import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { claimSpecFaults } from "../storage/claim-checks.ts";
-import { choiceFaults, itemFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  fieldOf,
+  itemFaults,
+  type ObjectCheck,
+  objectFaults,
+  oneOfFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { configKey, labelName, relativePath, withoutBacksteps } from "../syntax/name-syntax.ts";
 import { fieldReferenceFaults, resourceReferenceFaults } from "./environment-checks.ts";
 
@@ -39,10 +40,8 @@ const POD_FIELDS = [
 
 const TOKEN_SECONDS_MIN = 600;
 
-type Check = (source: JsonObject, at: string) => readonly Fault[];
-
 /** In the order in which the server looks at them. Other sources are taken as they are. */
-const SOURCES: ReadonlyMap<string, Check> = new Map<string, Check>([
+const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["emptyDir", emptyDirFaults],
   ["hostPath", hostPathFaults],
   ["gcePersistentDisk", () => []],
@@ -83,10 +82,8 @@ export function volumeFaults(spec: JsonObject, at: string): readonly Fault[] {
     const isTaken = name !== "" && names.has(name);
     names.add(name);
     return [
-      ...sourceFaults(volume, path),
-      ...(name === ""
-        ? [required(`${path}.name`)]
-        : labelName(name).map((each) => invalid(`${path}.name`, name, each))),
+      ...oneOfFaults(volume, path, SOURCES, "volume type"),
+      ...requiredFaults(volume, `${path}.name`, labelName),
       ...(isTaken ? [duplicate(`${path}.name`, name)] : []),
     ];
   });
@@ -95,16 +92,6 @@ export function volumeFaults(spec: JsonObject, at: string): readonly Fault[] {
 /** The names of a pod's volumes. */
 export function volumeNames(spec: JsonObject): ReadonlySet<string> {
   return new Set(listAt(spec, "volumes").map((each) => textAt(each, "name") ?? ""));
-}
-
-function sourceFaults(volume: JsonObject, at: string): readonly Fault[] {
-  const given = [...SOURCES].filter(([field]) => isJsonObject(volume[field]));
-  if (given.length === 0) return [required(at, "must specify a volume type")];
-  return given.flatMap(([field, check], index) =>
-    index === 0
-      ? check(objectAt(volume, field) ?? {}, `${at}.${field}`)
-      : [forbidden(`${at}.${field}`, "may not specify more than 1 volume type")],
-  );
 }
 
 function emptyDirFaults(source: JsonObject, at: string): readonly Fault[] {
@@ -123,33 +110,25 @@ function hostPathFaults(source: JsonObject, at: string): readonly Fault[] {
 }
 
 function secretFaults(source: JsonObject, at: string): readonly Fault[] {
-  const isMissing = (textAt(source, "secretName") ?? "") === "";
   return [
-    ...(isMissing ? [required(`${at}.secretName`)] : []),
+    ...requiredFaults(source, `${at}.secretName`),
     ...modeFaults(source, `${at}.defaultMode`),
     ...itemFaults(source, `${at}.items`, keyToPathFaults),
   ];
 }
 
 function configMapFaults(source: JsonObject, at: string): readonly Fault[] {
-  const isMissing = (textAt(source, "name") ?? "") === "";
   return [
-    ...(isMissing ? [required(`${at}.name`)] : []),
+    ...requiredFaults(source, `${at}.name`),
     ...modeFaults(source, `${at}.defaultMode`),
     ...itemFaults(source, `${at}.items`, keyToPathFaults),
   ];
 }
 
 function keyToPathFaults(item: JsonObject, at: string): readonly Fault[] {
-  const key = textAt(item, "key") ?? "";
-  const path = textAt(item, "path") ?? "";
   return [
-    ...(key === ""
-      ? [required(`${at}.key`)]
-      : configKey(key).map((each) => invalid(`${at}.key`, key, each))),
-    ...(path === ""
-      ? [required(`${at}.path`)]
-      : relativePath(path).map((each) => invalid(`${at}.path`, path, each))),
+    ...requiredFaults(item, `${at}.key`, configKey),
+    ...requiredFaults(item, `${at}.path`, relativePath),
     ...modeFaults(item, `${at}.mode`),
   ];
 }
@@ -157,14 +136,14 @@ function keyToPathFaults(item: JsonObject, at: string): readonly Fault[] {
 function nfsFaults(source: JsonObject, at: string): readonly Fault[] {
   const path = textAt(source, "path") ?? "";
   return [
-    ...((textAt(source, "server") ?? "") === "" ? [required(`${at}.server`)] : []),
+    ...requiredFaults(source, `${at}.server`),
     ...(path === "" ? [required(`${at}.path`)] : []),
     ...(path.startsWith("/") ? [] : [invalid(`${at}.path`, path, "must be an absolute path")]),
   ];
 }
 
 function claimFaults(source: JsonObject, at: string): readonly Fault[] {
-  return (textAt(source, "claimName") ?? "") === "" ? [required(`${at}.claimName`)] : [];
+  return requiredFaults(source, `${at}.claimName`);
 }
 
 function csiFaults(source: JsonObject, at: string): readonly Fault[] {
@@ -220,14 +199,13 @@ function projectionFaults(source: JsonObject, at: string, list: string): readonl
     const part = objectAt(source, field);
     if (part === undefined) return [];
     return [
-      ...((textAt(part, "name") ?? "") === "" ? [required(`${at}.${field}.name`)] : []),
+      ...requiredFaults(part, `${at}.${field}.name`),
       ...itemFaults(part, `${at}.${field}.items`, keyToPathFaults),
     ];
   });
-  const downward = objectAt(source, "downwardAPI");
   return [
     ...named,
-    ...(downward === undefined ? [] : downwardFaults(downward, `${at}.downwardAPI`)),
+    ...objectFaults(source, `${at}.downwardAPI`, downwardFaults),
     ...tokenFaults(source, { at, list }),
   ];
 }
@@ -244,12 +222,12 @@ function tokenFaults(
     ...(seconds < TOKEN_SECONDS_MIN
       ? [invalid(`${at}.serviceAccountToken.expirationSeconds`, seconds, text)]
       : []),
-    ...((textAt(token, "path") ?? "") === "" ? [required(`${list}.path`)] : []),
+    ...requiredFaults(token, `${list}.path`),
   ];
 }
 
 function modeFaults(owner: JsonObject, at: string): readonly Fault[] {
-  const mode = owner[at.slice(at.lastIndexOf(".") + 1)];
+  const mode = owner[fieldOf(at)];
   if (typeof mode !== "number" || (mode >= 0 && mode <= MODE_MAX)) return [];
   return [invalid(at, mode, MODE_TEXT)];
 }

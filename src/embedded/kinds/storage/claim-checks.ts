@@ -8,7 +8,7 @@ import {
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { choiceFaults } from "../syntax/field-checks.ts";
+import { choiceFaults, objectFaults, optionalFaults } from "../syntax/field-checks.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 const ACCESS_MODES = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
@@ -18,19 +18,15 @@ const VOLUME_MODES = ["Block", "Filesystem"];
 /** Faults of what a claim asks for. @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
 export function claimSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
   const modes = listAt(spec, "accessModes");
-  const selector = objectAt(spec, "selector");
   const storage = textAt(spec, "resources", "requests", "storage");
-  const className = textAt(spec, "storageClassName") ?? "";
   return [
     ...(modes.length === 0
       ? [required(`${at}.accessModes`, "at least 1 access mode is required")]
       : []),
-    ...(selector === undefined ? [] : selectorFaults(selector, `${at}.selector`)),
+    ...objectFaults(spec, `${at}.selector`, selectorFaults),
     ...accessModeFaults(modes, `${at}.accessModes`),
     ...storageFaults(storage, `${at}.resources`),
-    ...(className === ""
-      ? []
-      : subdomainName(className).map((each) => invalid(`${at}.storageClassName`, className, each))),
+    ...optionalFaults(spec, `${at}.storageClassName`, subdomainName),
     ...choiceFaults(spec, `${at}.volumeMode`, VOLUME_MODES),
   ];
 }
@@ -47,7 +43,7 @@ export function accessModeFaults(
     ...names
       .filter((each) => !ACCESS_MODES.includes(each))
       .map((each) => notSupported(at, each, ACCESS_MODES)),
-    ...(isMixed ? [{ kind: "forbidden" as const, field: at, detail: text }] : []),
+    ...(isMixed ? [forbidden(at, text)] : []),
   ];
 }
 

@@ -1,14 +1,13 @@
-import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-} from "../../../core/object/json.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { choiceFaults } from "../syntax/field-checks.ts";
+import {
+  choiceFaults,
+  oneOfFaults,
+  optionalFaults,
+  requiredFaults,
+} from "../syntax/field-checks.ts";
 import { nodeSelectorFaults } from "../syntax/scheduling-checks.ts";
 import { accessModeFaults } from "./claim-checks.ts";
 
@@ -41,7 +40,6 @@ const SOURCES = [
 export function persistentVolumeFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
   const modes = listAt(spec, "accessModes");
-  const className = textAt(spec, "storageClassName") ?? "";
   return [
     ...(modes.length === 0 ? [required("spec.accessModes")] : []),
     ...accessModeFaults(modes, "spec.accessModes"),
@@ -50,9 +48,7 @@ export function persistentVolumeFaults(object: JsonObject): readonly Fault[] {
     ...affinityFaults(spec),
     ...sourceFaults(spec),
     ...recycleFaults(spec),
-    ...(className === ""
-      ? []
-      : subdomainName(className).map((each) => invalid("spec.storageClassName", className, each))),
+    ...optionalFaults(spec, "spec.storageClassName", subdomainName),
     ...choiceFaults(spec, "spec.volumeMode", ["Block", "Filesystem"]),
   ];
 }
@@ -88,22 +84,15 @@ function affinityFaults(spec: JsonObject): readonly Fault[] {
 }
 
 function sourceFaults(spec: JsonObject): readonly Fault[] {
-  const given = SOURCES.filter((field) => isJsonObject(spec[field]));
-  const [first, ...more] = given;
-  if (first === undefined) return [required("spec", "must specify a volume type")];
-  return [
-    ...firstSourceFaults(spec, first),
-    ...more.map((field) => forbidden(`spec.${field}`, "may not specify more than 1 volume type")),
-  ];
+  const choices = SOURCES.map((field) => [field, () => firstSourceFaults(spec, field)] as const);
+  return oneOfFaults(spec, "spec", choices, "volume type");
 }
 
 function firstSourceFaults(spec: JsonObject, field: string): readonly Fault[] {
   const source = objectAt(spec, field) ?? {};
   const needed = NEEDED.get(field) ?? [];
   return [
-    ...needed.flatMap((each) =>
-      (textAt(source, each) ?? "") === "" ? [required(`spec.${field}.${each}`)] : [],
-    ),
+    ...needed.flatMap((each) => requiredFaults(source, `spec.${field}.${each}`)),
     ...(field === "local" && spec["nodeAffinity"] === undefined
       ? [required("spec.nodeAffinity", "Local volume requires node affinity")]
       : []),

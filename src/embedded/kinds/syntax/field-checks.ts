@@ -4,12 +4,56 @@ import {
   type Json,
   type JsonObject,
   listAt,
+  objectAt,
   textAt,
   valueAt,
 } from "../../../core/object/json.ts";
-import { type Fault, invalid, notSupported } from "../../base/fault.ts";
+import {
+  type Fault,
+  forbidden,
+  invalid,
+  invalidOrAbsent,
+  notSupported,
+  required,
+} from "../../base/fault.ts";
 import type { Strategy } from "../model/resource.ts";
 import { portName } from "./name-syntax.ts";
+
+/** What is wrong with a text, in the server's words; empty when nothing is. */
+type Syntax = (text: string) => readonly string[];
+
+export type ObjectCheck = (object: JsonObject, at: string) => readonly Fault[];
+
+/** What `syntax` finds wrong with a text. */
+function syntaxFaults(path: string, text: string, syntax: Syntax): readonly Fault[] {
+  return syntax(text).map((detail) => invalid(path, text, detail));
+}
+
+/** A text that must not be empty or left out. */
+export function requiredFaults(
+  owner: JsonObject,
+  path: string,
+  syntax: Syntax = () => [],
+): readonly Fault[] {
+  const text = textAt(owner, fieldOf(path)) ?? "";
+  return text === "" ? [required(path)] : syntaxFaults(path, text, syntax);
+}
+
+/** A text that may be empty or left out. */
+export function optionalFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+  const text = textAt(owner, fieldOf(path)) ?? "";
+  return text === "" ? [] : syntaxFaults(path, text, syntax);
+}
+
+/** The faults of an object that may be left out. */
+export function objectFaults(
+  owner: JsonObject,
+  path: string,
+  check: ObjectCheck,
+): readonly Fault[] {
+  const part = objectAt(owner, fieldOf(path));
+  return part === undefined ? [] : check(part, path);
+}
 
 /**
  * The faults of the items of a list of objects.
@@ -26,15 +70,10 @@ export function itemFaults(
 }
 
 /** The faults of the texts of a list. */
-export function textFaults(
-  owner: JsonObject,
-  path: string,
-  syntax: (text: string) => readonly string[],
-): readonly Fault[] {
-  return listAt(owner, fieldOf(path)).flatMap((each, index) => {
-    const text = typeof each === "string" ? each : "";
-    return syntax(text).map((detail) => invalid(`${path}[${index}]`, text, detail));
-  });
+export function textFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
+  return listAt(owner, fieldOf(path)).flatMap((each, index) =>
+    syntaxFaults(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
+  );
 }
 
 /** A text that is one of a few. A text that is left out is no fault here. */
@@ -55,7 +94,7 @@ export function negativeFaults(owner: JsonObject, path: string): readonly Fault[
   return [invalid(path, value, "must be greater than or equal to 0")];
 }
 
-function fieldOf(path: string): string {
+export function fieldOf(path: string): string {
   return path.slice(path.lastIndexOf(".") + 1);
 }
 
@@ -65,8 +104,7 @@ export function fixed(path: string): Strategy["validateUpdate"] {
   return (next, live) => {
     const value = valueAt(next, ...steps);
     if (isJsonEqual(value ?? null, valueAt(live, ...steps) ?? null)) return [];
-    const fault: Fault = { kind: "invalid", field: path, detail: "field is immutable" };
-    return [value === undefined ? fault : { ...fault, value }];
+    return [invalidOrAbsent(path, value, "field is immutable")];
   };
 }
 
@@ -116,4 +154,20 @@ export function overAllFaults(field: string, share: Json): readonly Fault[] {
 export function isNoShare(share: Json | undefined): boolean {
   if (typeof share === "string") return !PERCENT.test(share) || Number.parseInt(share, 10) === 0;
   return share === undefined || share === 0;
+}
+
+/** Checks the first of the `choices` that `owner` has, and forbids the others. @param what - Such as `volume type`. */
+export function oneOfFaults(
+  owner: JsonObject,
+  at: string,
+  choices: Iterable<readonly [string, ObjectCheck]>,
+  what: string,
+): readonly Fault[] {
+  const given = [...choices].filter(([field]) => isJsonObject(owner[field]));
+  if (given.length === 0) return [required(at, `must specify a ${what}`)];
+  return given.flatMap(([field, check], index) =>
+    index === 0
+      ? objectFaults(owner, `${at}.${field}`, check)
+      : [forbidden(`${at}.${field}`, `may not specify more than 1 ${what}`)],
+  );
 }

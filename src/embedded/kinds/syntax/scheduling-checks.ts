@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
-import { choiceFaults, itemFaults } from "./field-checks.ts";
+import { choiceFaults, itemFaults, objectFaults, optionalFaults } from "./field-checks.ts";
 import { operatorFaults, selectorFaults } from "./selector.ts";
 
 export const EFFECTS = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
@@ -41,7 +41,7 @@ export function tolerationFaults(spec: JsonObject, at: string): readonly Fault[]
     const effect = textAt(toleration, "effect") ?? "";
     const isTimed = numberAt(toleration, "tolerationSeconds") !== undefined;
     return [
-      ...(key === "" ? [] : labelKeyFaults(key).map((each) => invalid(`${path}.key`, key, each))),
+      ...optionalFaults(toleration, `${path}.key`, labelKeyFaults),
       ...(key === "" && operator !== "Exists"
         ? [invalid(`${path}.operator`, operator, MATCH_ALL)]
         : []),
@@ -69,7 +69,6 @@ export function spreadFaults(spec: JsonObject, at: string): readonly Fault[] {
   return itemFaults(spec, `${at}.topologySpreadConstraints`, (constraint, path, index) => {
     const key = textAt(constraint, "topologyKey") ?? "";
     const domains = numberAt(constraint, "minDomains");
-    const selector = objectAt(constraint, "labelSelector");
     const pair = all[index] ?? "";
     const isRepeated = all.slice(index + 1).includes(pair) && !seen.includes(pair);
     seen.push(pair);
@@ -79,7 +78,7 @@ export function spreadFaults(spec: JsonObject, at: string): readonly Fault[] {
       ...choiceFaults(constraint, `${path}.whenUnsatisfiable`, WHEN_UNSATISFIABLE),
       ...(isRepeated ? [duplicate(`${path}.{topologyKey, whenUnsatisfiable}`, pair)] : []),
       ...(domains === undefined ? [] : positiveFaults(domains, `${path}.minDomains`)),
-      ...(selector === undefined ? [] : selectorFaults(selector, `${path}.labelSelector`)),
+      ...objectFaults(constraint, `${path}.labelSelector`, selectorFaults),
     ];
   });
 }
@@ -156,11 +155,9 @@ function podAffinityFaults(affinity: JsonObject, at: string): readonly Fault[] {
 
 function podTermFaults(term: JsonObject, at: string): readonly Fault[] {
   const key = textAt(term, "topologyKey") ?? "";
-  const selector = objectAt(term, "labelSelector");
-  const namespaces = objectAt(term, "namespaceSelector");
   return [
-    ...(selector === undefined ? [] : selectorFaults(selector, `${at}.labelSelector`)),
-    ...(namespaces === undefined ? [] : selectorFaults(namespaces, `${at}.namespaceSelector`)),
+    ...objectFaults(term, `${at}.labelSelector`, selectorFaults),
+    ...objectFaults(term, `${at}.namespaceSelector`, selectorFaults),
     ...(key === "" ? [required(`${at}.topologyKey`, "can not be empty")] : []),
     ...labelKeyFaults(key).map((each) => invalid(`${at}.topologyKey`, key, each)),
   ];

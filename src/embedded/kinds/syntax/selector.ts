@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
 import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
-import { itemFaults } from "./field-checks.ts";
+import { itemFaults, textFaults } from "./field-checks.ts";
 
 /**
  * Faults of a label selector.
@@ -30,12 +30,7 @@ function expressionFaults(expression: JsonObject, at: string): readonly Fault[] 
   return [
     ...operatorFaults(expression, at),
     ...labelKeyFaults(key).map((detail) => invalid(`${at}.key`, key, detail)),
-    ...listAt(expression, "values").flatMap((each, index) => {
-      const value = typeof each === "string" ? each : "";
-      return labelValueFaults(value).map((detail) =>
-        invalid(`${at}.values[${index}]`, value, detail),
-      );
-    }),
+    ...textFaults(expression, `${at}.values`, labelValueFaults),
   ];
 }
 

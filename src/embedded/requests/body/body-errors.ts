@@ -1,5 +1,6 @@
 import { isJsonObject, type Json, type JsonObject, textAt } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { invalid } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
@@ -83,7 +84,7 @@ export function wrongKind(
 ): StatusError {
   const name = textAt(object, "metadata", "name") ?? "";
   return invalidObject({ group: type.group, kind, name }, [
-    { kind: "invalid", field: "kind", value: kind, detail: `must be ${type.kind}` },
+    invalid("kind", kind, `must be ${type.kind}`),
   ]);
 }
 

@@ -1,5 +1,12 @@
 import { utf8Size } from "../../../core/base/encoding.ts";
-import type { Fault } from "../../base/fault.ts";
+import {
+  type Fault,
+  forbidden,
+  invalid,
+  notSupported,
+  required,
+  tooManyBytes,
+} from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
@@ -48,26 +55,21 @@ export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
 /** The faults of `dryRun`, which deletes take as well. */
 export function faultsOfDryRun(values: readonly string[]): readonly Fault[] {
   if (values.every((value) => value === "All")) return [];
-  return [
-    { kind: "not-supported", field: "dryRun", value: values, detail: "", supported: ["All"] },
-  ];
+  return [notSupported("dryRun", values, ["All"])];
 }
 
 function faultsOfPatch({ query, contentType }: ObjectCall): readonly Fault[] {
   if (!APPLY_TYPES.has(contentType)) {
     return query.has("force")
-      ? [{ kind: "forbidden", field: "force", detail: "may not be specified for non-apply patch" }]
+      ? [forbidden("force", "may not be specified for non-apply patch")]
       : [];
   }
   if ((query.get("fieldManager") ?? "") !== "") return [];
-  return [{ kind: "required", field: "fieldManager", detail: "is required for apply patch" }];
+  return [required("fieldManager", "is required for apply patch")];
 }
 
 function faultsOfManager(manager: string): readonly Fault[] {
-  if (utf8Size(manager) > MANAGER_SIZE_MAX) {
-    const detail = `may not be more than ${String(MANAGER_SIZE_MAX)} bytes`;
-    return [{ kind: "too-long", field: "fieldManager", detail }];
-  }
+  if (utf8Size(manager) > MANAGER_SIZE_MAX) return [tooManyBytes("fieldManager", MANAGER_SIZE_MAX)];
   let position = 0;
   for (const character of manager) {
     if (!isPrintable(character)) return [unprintable(manager, { character, position })];
@@ -82,7 +84,7 @@ function unprintable(
 ): Fault {
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const detail = `invalid character U+${code} (at position ${String(position)})`;
-  return { kind: "invalid", field: "fieldManager", value: manager, detail };
+  return invalid("fieldManager", manager, detail);
 }
 
 function isPrintable(character: string): boolean {
@@ -91,15 +93,7 @@ function isPrintable(character: string): boolean {
 
 function faultsOfValidation(value: string): readonly Fault[] {
   if (VALIDATIONS.includes(value)) return [];
-  return [
-    {
-      kind: "not-supported",
-      field: "fieldValidation",
-      value,
-      detail: "",
-      supported: VALIDATIONS,
-    },
-  ];
+  return [notSupported("fieldValidation", value, VALIDATIONS)];
 }
 
 function validationOf(value: string | null): WriteOptions["fieldValidation"] {

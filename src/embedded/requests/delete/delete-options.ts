@@ -1,5 +1,5 @@
 import { type Json, type JsonObject, listAt, numberAt, textAt } from "../../../core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, invalid, notSupported } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { internalError } from "../../base/status-error.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
@@ -104,9 +104,9 @@ function faultsOfPolicy(policy: string, hasOrphans: boolean): readonly Fault[] {
   const field = "propagationPolicy";
   if (hasOrphans) {
     const detail = "orphanDependents and deletionPropagation cannot be both set";
-    return [{ kind: "invalid", field, value: policy, detail }];
+    return [invalid(field, policy, detail)];
   }
   if (PROPAGATIONS.some((each) => each === policy)) return [];
   const supported = [...PROPAGATIONS, "nil"];
-  return [{ kind: "not-supported", field, value: policy, detail: "", supported }];
+  return [notSupported(field, policy, supported)];
 }

@@ -2,18 +2,19 @@ import {
   isJsonObject,
   type JsonObject,
   listAt,
-  numberAt,
   objectAt,
   textAt,
   textsAt,
 } from "../../../core/object/json.ts";
-import { type Fault, invalid, required } from "../../base/fault.ts";
+import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { subdomainName } from "../../base/subdomain-name.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
+import { negativeFaults } from "../../kinds/syntax/field-checks.ts";
 import { labelName, oldLabelName, pathSegment } from "../../kinds/syntax/name-syntax.ts";
-import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
+import { labelFaults } from "../../kinds/syntax/selector.ts";
+import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
 
 /** Bytes of all annotations of an object. */
 const ANNOTATIONS_SIZE_MAX = 262_144;
@@ -49,22 +50,19 @@ export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault
   const name = textAt(metadata, "name") ?? "";
   // A prefix may end in a dash, for more comes behind it.
   const generated = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
-  const generation = numberAt(metadata, "generation") ?? 0;
   return [
     ...generated.map((detail) => invalid("metadata.generateName", prefix, detail)),
     ...(name === ""
       ? [required("metadata.name", "name or generateName is required")]
       : rule(name).map((detail) => invalid("metadata.name", name, detail))),
-    ...(generation < 0
-      ? [invalid("metadata.generation", generation, "must be greater than or equal to 0")]
-      : []),
+    ...negativeFaults(metadata, "metadata.generation"),
   ];
 }
 
 /** Labels, annotations and owners. */
 export function commonFaults(metadata: JsonObject): readonly Fault[] {
   return [
-    ...labelFaults(objectAt(metadata, "labels") ?? {}),
+    ...labelFaults(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
     ...annotationFaults(objectAt(metadata, "annotations") ?? {}),
     ...ownerFaults(listAt(metadata, "ownerReferences").filter(isJsonObject)),
   ];
@@ -102,16 +100,6 @@ export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): 
   });
 }
 
-function labelFaults(labels: JsonObject): readonly Fault[] {
-  return Object.keys(labels).flatMap((key) => {
-    const value = textAt(labels, key) ?? "";
-    return [
-      ...labelKeyFaults(key).map((detail) => invalid("metadata.labels", key, detail)),
-      ...labelValueFaults(value).map((detail) => invalid("metadata.labels", value, detail)),
-    ];
-  });
-}
-
 function annotationFaults(annotations: JsonObject): readonly Fault[] {
   const size = Object.keys(annotations)
     .map((key) => Buffer.byteLength(key) + Buffer.byteLength(textAt(annotations, key) ?? ""))
@@ -123,13 +111,7 @@ function annotationFaults(annotations: JsonObject): readonly Fault[] {
       ),
     ),
     ...(size > ANNOTATIONS_SIZE_MAX
-      ? [
-          {
-            kind: "too-long" as const,
-            field: "metadata.annotations",
-            detail: `may not be more than ${String(ANNOTATIONS_SIZE_MAX)} bytes`,
-          },
-        ]
+      ? [tooManyBytes("metadata.annotations", ANNOTATIONS_SIZE_MAX)]
       : []),
   ];
 }
@@ -170,7 +152,7 @@ function ownerFaults(owners: readonly JsonObject[]): readonly Fault[] {
     .map((owner) => `${textAt(owner, "kind") ?? ""}/${textAt(owner, "name") ?? ""}`);
   const extra = controllers.slice(1).map((name, index): Fault => {
     const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controllers[index] ?? ""} and ${name}`;
-    return { kind: "invalid", field: FIELD, value: owners.map(inOrder), detail };
+    return invalid(FIELD, owners.map(inOrder), detail);
   });
   return [...owners.flatMap(faultsOfOwner), ...extra];
 }
@@ -179,22 +161,14 @@ function faultsOfOwner(owner: JsonObject): readonly Fault[] {
   const apiVersion = textAt(owner, "apiVersion") ?? "";
   const kind = textAt(owner, "kind") ?? "";
   const isVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
-  const banned: readonly Fault[] = NO_OWNERS.has(`${apiVersion}/${kind}`)
-    ? [
-        {
-          kind: "invalid",
-          field: FIELD,
-          value: inOrder(owner),
-          detail: `/${apiVersion}, Kind=${kind} is disallowed from being an owner`,
-        },
-      ]
-    : [];
+  const isBanned = NO_OWNERS.has(`${apiVersion}/${kind}`);
+  const banned = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
   return [
     ...(isVersion ? [] : [fault("apiVersion", apiVersion, "version must not be empty")]),
     ...["kind", "name", "uid"].flatMap((field) =>
       (textAt(owner, field) ?? "") === "" ? [fault(field, "", "must not be empty")] : [],
     ),
-    ...banned,
+    ...(isBanned ? [invalid(FIELD, inOrder(owner), banned)] : []),
   ];
 }
 
@@ -204,5 +178,5 @@ function inOrder(owner: JsonObject): JsonObject {
 }
 
 function fault(field: string, value: string, detail: string): Fault {
-  return { kind: "invalid", field: `${FIELD}.${field}`, value, detail };
+  return invalid(`${FIELD}.${field}`, value, detail);
 }

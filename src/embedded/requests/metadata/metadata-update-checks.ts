@@ -5,7 +5,7 @@ import {
   objectAt,
   textsAt,
 } from "../../../core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, forbidden } from "../../base/fault.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
@@ -91,11 +91,10 @@ function newFinalizerFaults(metadata: JsonObject, was: JsonObject): readonly Fau
   if (added.length === 0) return [];
   const names = added.map((each) => quotedText(each)).join(", ");
   return [
-    {
-      kind: "forbidden",
-      field: "metadata.finalizers",
-      detail: `no new finalizers can be added if the object is being deleted, found new finalizers []string{${names}}`,
-    },
+    forbidden(
+      "metadata.finalizers",
+      `no new finalizers can be added if the object is being deleted, found new finalizers []string{${names}}`,
+    ),
   ];
 }
 

@@ -6,6 +6,7 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { invalid } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 import { typeMetaOf, type World } from "../../kinds/model/resource.ts";
@@ -143,7 +144,7 @@ function checkType(object: JsonObject, type: BodyType): void {
   if (apiVersion === expected) return;
   const [, group = ""] = apiVersion.split("/").toReversed();
   throw invalidObject({ group, kind, name: textAt(object, "metadata", "name") ?? "" }, [
-    { kind: "invalid", field: "apiVersion", value: apiVersion, detail: `must be ${expected}` },
+    invalid("apiVersion", apiVersion, `must be ${expected}`),
   ]);
 }
 
@@ -164,9 +165,7 @@ function badResult(object: JsonObject, why: string): StatusError {
 }
 
 function badPatch(value: string, why: string): StatusError {
-  return invalidObject({ group: "", kind: "", name: "" }, [
-    { kind: "invalid", field: "patch", value, detail: why },
-  ]);
+  return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, why)]);
 }
 
 /** The server's patch libraries write objects that they touched with sorted keys, and leave the others as they were. */

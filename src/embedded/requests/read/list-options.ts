@@ -1,4 +1,4 @@
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, forbidden, notSupported } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { badRequest, StatusError } from "../../base/status-error.ts";
 import type { World } from "../../kinds/model/resource.ts";
@@ -75,7 +75,7 @@ function isExact(query: URLSearchParams, limit: number): boolean {
 function faultsOf(query: URLSearchParams): readonly Fault[] {
   if (query.has("sendInitialEvents")) {
     const field = "sendInitialEvents";
-    return [{ kind: "forbidden", field, detail: "sendInitialEvents is forbidden for list" }];
+    return [forbidden(field, "sendInitialEvents is forbidden for list")];
   }
   const match = query.get("resourceVersionMatch") ?? "";
   return match === "" ? [] : faultsOfMatch(match, query);
@@ -85,18 +85,15 @@ function faultsOfMatch(match: string, query: URLSearchParams): readonly Fault[] 
   const field = "resourceVersionMatch";
   const version = query.get("resourceVersion") ?? "";
   const isGoingOn = (query.get("continue") ?? "") !== "";
-  const forbidden = [
+  const rules = [
     [version === "", "resourceVersionMatch is forbidden unless resourceVersion is provided"],
     [isGoingOn, "resourceVersionMatch is forbidden when continue is provided"],
   ] as const;
-  const faults = forbidden.flatMap(([isSo, detail]): Fault[] =>
-    isSo ? [{ kind: "forbidden", field, detail }] : [],
+  const faults = rules.flatMap(([isSo, detail]): Fault[] =>
+    isSo ? [forbidden(field, detail)] : [],
   );
-  if (!MATCHES.includes(match)) {
-    const unknown = { field, value: match, detail: "", supported: MATCHES };
-    return [...faults, { kind: "not-supported", ...unknown }];
-  }
+  if (!MATCHES.includes(match)) return [...faults, notSupported(field, match, MATCHES)];
   if (match !== "Exact" || version !== "0") return faults;
   const detail = 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"';
-  return [...faults, { kind: "forbidden", field, detail }];
+  return [...faults, forbidden(field, detail)];
 }

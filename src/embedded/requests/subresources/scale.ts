@@ -1,5 +1,6 @@
 import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
+import { invalid } from "../../base/fault.ts";
 import { onlyFields, withMetadata } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { internalError, methodNotAllowed, serverFault } from "../../base/status-error.ts";
@@ -180,13 +181,11 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
   if (resource.isCustom) {
     const field = `.${(resource.scale?.specReplicas ?? []).join(".")}`;
     throw invalidObject({ group: resource.group, kind: resource.kind, name }, [
-      { kind: "invalid", field, value, detail: "should be a non-negative integer" },
+      invalid(field, value, "should be a non-negative integer"),
     ]);
   }
   const detail = "must be greater than or equal to 0";
-  throw invalidObject({ ...SCALE, name }, [
-    { kind: "invalid", field: "spec.replicas", value, detail },
-  ]);
+  throw invalidObject({ ...SCALE, name }, [invalid("spec.replicas", value, detail)]);
 }
 
 /** The object as based on the version that a scale names, or on the live one when it names none. */

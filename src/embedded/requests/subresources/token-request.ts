@@ -1,4 +1,5 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
+import { invalid } from "../../base/fault.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { World } from "../../kinds/model/resource.ts";
@@ -46,11 +47,6 @@ function checkSeconds(seconds: number): void {
   if (seconds >= SECONDS_MIN && seconds <= SECONDS_MAX) return;
   const limit = seconds < SECONDS_MIN ? "less than 10 minutes" : "larger than 2^32 seconds";
   throw invalidObject({ ...TOKEN_REQUEST, name: "" }, [
-    {
-      kind: "invalid",
-      field: "spec.expirationSeconds",
-      value: seconds,
-      detail: `may not specify a duration ${limit}`,
-    },
+    invalid("spec.expirationSeconds", seconds, `may not specify a duration ${limit}`),
   ]);
 }

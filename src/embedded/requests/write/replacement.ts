@@ -10,7 +10,7 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, invalid } from "../../base/fault.ts";
 import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
 import { invalidObject } from "../../base/invalid-object.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
@@ -120,12 +120,7 @@ export function checkVersion({ call, live, next }: Replacement): void {
   if (based === "" || based === "0") {
     if (isUnconditional(resource)) return;
     throw invalidObject({ group: resource.group, kind: resource.plural, name }, [
-      {
-        kind: "invalid",
-        field: "metadata.resourceVersion",
-        value: 0,
-        detail: "must be specified for an update",
-      },
+      invalid("metadata.resourceVersion", 0, "must be specified for an update"),
     ]);
   }
   if (based !== textAt(live, "metadata", "resourceVersion")) throw outdated(resource, name);

@@ -6,7 +6,7 @@ import {
   type JsonObject,
   listAt,
 } from "../../../core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, invalid, required } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
 import { childPath } from "../child-path.ts";
 import type { Schema } from "../schema.ts";
@@ -81,14 +81,12 @@ function checkTypeFields(object: JsonObject, path: string): readonly Fault[] {
   const fields = ["apiVersion", "kind"] as const;
   const missing = fields.filter((name) => !Object.hasOwn(object, name));
   return [
-    ...missing.map((name): Fault => ({ kind: "required", field: `${path}.${name}`, detail: "" })),
+    ...missing.map((name): Fault => required(`${path}.${name}`)),
     ...fields.flatMap((name) => {
       const value = object[name];
       const detail = typeof value === "string" ? detailOf(name, value) : undefined;
       const field = `${path}.${name}`;
-      return value === undefined || detail === undefined
-        ? []
-        : [{ kind: "invalid", field, value, detail } as const];
+      return value === undefined || detail === undefined ? [] : [invalid(field, value, detail)];
     }),
   ];
 }
@@ -133,7 +131,7 @@ function ownFaults(list: readonly Json[], schema: Schema, path: string): readonl
   const item = list[wrong];
   if (item !== undefined) {
     const detail = "must be an object for an array of list-type map";
-    return [{ kind: "invalid", field: `${path}[${wrong}]`, value: item, detail }];
+    return [invalid(`${path}[${wrong}]`, item, detail)];
   }
   return repeatedIn(
     list.map((each) => keysOf(each, schema.mapKeys)),

@@ -6,7 +6,7 @@ import {
   numberAt,
   textAt,
 } from "../../../core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, invalid, tooManyBytes } from "../../base/fault.ts";
 import { goText, isInteger } from "../scalars/go-text.ts";
 import { compilePattern, isCheckedFormat, isOfFormat } from "../scalars/text-format.ts";
 import type { Schema } from "../schema.ts";
@@ -66,12 +66,9 @@ interface Bounds {
 }
 
 function checkBounds(value: number, bounds: Bounds): readonly Fault[] {
-  return [...lowFault(value, bounds), ...highFault(value, bounds)].map((words) => ({
-    kind: "invalid",
-    field: bounds.path,
-    value,
-    detail: `${bounds.path} in body should be ${words}`,
-  }));
+  return [...lowFault(value, bounds), ...highFault(value, bounds)].map((words) =>
+    inBody(bounds.path, value, `should be ${words}`),
+  );
 }
 
 function lowFault(value: number, { least, rules }: Bounds): readonly string[] {
@@ -93,12 +90,11 @@ function checkStep(
 ): readonly Fault[] {
   if (step <= 0) {
     const detail = `factor MultipleOf declared for ${path} must be positive: ${goText(step)}`;
-    return [{ kind: "invalid", field: path, value: step, detail }];
+    return [invalid(path, step, detail)];
   }
   const times = step < 1 && !isWhole ? (1 / step) * value : value / step;
   if (Number.isInteger(times) && Math.abs(times) <= Number.MAX_SAFE_INTEGER) return [];
-  const detail = `${path} in body should be a multiple of ${goText(step)}`;
-  return [{ kind: "invalid", field: path, value, detail }];
+  return [inBody(path, value, `should be a multiple of ${goText(step)}`)];
 }
 
 /** Length, pattern and format of a text: the first fault of the first two, and that of the format. */
@@ -120,16 +116,18 @@ function checkShape(text: string, { rules }: Schema, path: string): readonly Fau
   const pattern = textAt(rules, "pattern") ?? "";
   if (length > most) {
     // It counts characters and says bytes: so does the server.
-    return [{ kind: "too-long", field: path, detail: `may not be more than ${most} bytes` }];
+    return [tooManyBytes(path, most)];
   }
-  if (length < least) return [invalid(`should be at least ${least} chars long`)];
-  return pattern === "" || matches(text, pattern) ? [] : [invalid(`should match '${pattern}'`)];
-
-  function invalid(detail: string): Fault {
-    return { kind: "invalid", field: path, value: text, detail: `${path} in body ${detail}` };
-  }
+  if (length < least) return [inBody(path, text, `should be at least ${least} chars long`)];
+  return pattern === "" || matches(text, pattern)
+    ? []
+    : [inBody(path, text, `should match '${pattern}'`)];
 }
 
 function matches(text: string, pattern: string): boolean {
   return compilePattern(pattern)?.test(text) ?? true;
+}
+
+function inBody(path: string, value: Json, words: string): Fault {
+  return invalid(path, value, `${path} in body ${words}`);
 }

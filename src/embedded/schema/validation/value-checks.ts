@@ -8,7 +8,7 @@ import {
   numberAt,
   objectAt,
 } from "../../../core/object/json.ts";
-import type { Fault } from "../../base/fault.ts";
+import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
 import { childPath } from "../child-path.ts";
 import { schemaOfValue } from "../crd-schema.ts";
 import type { Schema } from "../schema.ts";
@@ -40,7 +40,7 @@ function checkEnum(value: Json, { rules }: Schema, path: string): readonly Fault
   const allowed = listAt(rules, "enum");
   if (allowed.length === 0 || allowed.some((each) => isJsonEqual(each, value))) return [];
   const supported = allowed.map((each) => (typeof each === "string" ? each : JSON.stringify(each)));
-  return [{ kind: "not-supported", field: path, value, detail: "", supported }];
+  return [notSupported(path, value, supported)];
 }
 
 function checkInner(value: Json, schema: Schema, path: string): Checked {
@@ -64,11 +64,11 @@ function checkList(list: readonly Json[], { items, rules }: Schema, path: string
 }
 
 function checkObject(object: JsonObject, schema: Schema, path: string): Checked {
-  const { rules, required, properties } = schema;
+  const { rules, properties } = schema;
   const size = Object.keys(object).length;
   const least = numberAt(rules, "minProperties") ?? 0;
   const most = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
-  const missing = required.filter((name) => !Object.hasOwn(object, name));
+  const missing = schema.required.filter((name) => !Object.hasOwn(object, name));
   return joined([
     tooFew(size < least, { path, size, least, of: "properties" }),
     tooMany(size > most, { path, size, most }),
@@ -83,7 +83,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
         ? NOTHING_CHECKED
         : checkProperty(value, field, childPath(path, name));
     }),
-    { faults: missing.map((name) => missingField(childPath(path, name))), matches: 0 },
+    { faults: missing.map((name) => required(childPath(path, name))), matches: 0 },
   ]);
 }
 
@@ -108,18 +108,12 @@ function joined(parts: readonly Checked[]): Checked {
   };
 }
 
-function missingField(field: string): Fault {
-  return { kind: "required", field, detail: "" };
-}
-
 function tooFew(
   isSo: boolean,
   { path, size, least, of }: { path: string; size: number; least: number; of: string },
 ): Checked {
   const detail = `${path} in body should have at least ${least} ${of}`;
-  return isSo
-    ? { faults: [{ kind: "invalid", field: path, value: size, detail }], matches: 0 }
-    : NOTHING_CHECKED;
+  return isSo ? { faults: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
 }
 
 function tooMany(
@@ -210,5 +204,5 @@ function isPassed(branch: Checked): boolean {
 
 /** These faults name their place only in words. */
 function fault(path: string, words: string): Fault {
-  return { kind: "invalid", field: "<nil>", value: "", detail: `"${path}" ${words}` };
+  return invalid("<nil>", "", `"${path}" ${words}`);
 }
