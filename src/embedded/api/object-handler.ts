@@ -106,20 +106,17 @@ function shapedAs({ resource, subresource }: ObjectsTarget): ShapedResource | un
   }
 }
 
+interface WatchContext {
+  readonly world: World;
+  readonly told: ToldLines;
+  readonly onDefect: (error: unknown) => void;
+}
+
 /** Begins a watch. @returns the function that ends it. @throws {StatusError} when it is refused. */
 export function answerWatch(
   { request, target }: Omit<ObjectsRequest, "body" | "verb">,
-  {
-    world,
-    client,
-    told,
-    onDefect,
-  }: {
-    readonly world: World;
-    readonly client: WatchClient;
-    readonly told: ToldLines;
-    readonly onDefect: (error: unknown) => void;
-  },
+  client: WatchClient,
+  { world, told, onDefect }: WatchContext,
 ): () => void {
   const { resource, namespace, name } = target;
   const { query } = request;

@@ -133,9 +133,9 @@ function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget
 }
 
 function watch(client: WatchClient, asked: Asked): void {
-  const { world, watches, told, onDefect } = asked.context;
+  const { watches } = asked.context;
   if (watches.size >= WATCHES_MAX) throw refusals.tooManyRequests();
-  const end = answerWatch(asked, { world, client, told, onDefect });
+  const end = answerWatch(asked, client, asked.context);
   watches.add(end);
   client.response.on("close", () => {
     watches.delete(end);

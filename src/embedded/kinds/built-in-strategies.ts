@@ -23,10 +23,9 @@ import { claimTemplateFaults } from "./apps/workload-checks.ts";
 import { fillBuiltIn } from "./defaults/built-in-defaults.ts";
 import { definitionNameFaults } from "./extensions/definition-checks.ts";
 import { STORAGE_CLASSES } from "./model/collections.ts";
-import { makeStrategy, type Strategy, type World } from "./model/resource.ts";
+import { makeStrategy, type ResourceRow, type Strategy, type World } from "./model/resource.ts";
 import { allocateService, reallocateService } from "./network/allocation.ts";
 import { checkOf } from "./object-checks.ts";
-import type { ResourceRow } from "./resource-row.ts";
 import { updateCheckOf } from "./update-checks.ts";
 
 type Parts = Partial<Strategy>;

@@ -6,8 +6,8 @@ import { builtInColumns } from "../tables/built-in-columns.ts";
 import { chooseStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
-import type { Catalogue, Resource, ScalePaths } from "./model/resource.ts";
-import { type ResourceRow, readResourceRows } from "./resource-row.ts";
+import type { Catalogue, Resource, ResourceRow, ScalePaths } from "./model/resource.ts";
+import { readResourceRows } from "./resource-row.ts";
 import { answerReview } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 

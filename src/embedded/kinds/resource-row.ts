@@ -1,20 +1,6 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, type JsonObject, listAt, textAt, textsAt } from "../../core/object/json.ts";
-import type { Subresource } from "./model/resource.ts";
-
-/** What discovery says about one built-in kind. */
-export interface ResourceRow {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-  readonly plural: string;
-  readonly singular: string;
-  readonly shortNames: readonly string[];
-  readonly categories: readonly string[];
-  readonly isNamespaced: boolean;
-  readonly verbs: readonly string[];
-  readonly subresources: readonly Subresource[];
-}
+import type { ResourceRow, Subresource } from "./model/resource.ts";
 
 /** Seen from `src` and from `dist`: only the source folder holds the table. */
 const TABLE = new URL("./resources.json", import.meta.url);

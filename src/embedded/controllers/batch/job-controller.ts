@@ -19,7 +19,15 @@ import {
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/owner-reference.ts";
 import { backOffAfter, type Pace } from "../runtime/pace.ts";
-import { mergePatch, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import {
+  finalizersWithout,
+  mergePatch,
+  remove,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
 import {
   countPods,
   deadlineOf,
@@ -212,8 +220,7 @@ function finishedAt(pod: JsonObject): number {
 }
 
 function release(pod: JsonObject): Write {
-  const kept = listAt(pod, "metadata", "finalizers").filter((each) => each !== TRACKING);
-  const finalizers = kept.length === 0 ? null : kept;
+  const finalizers = finalizersWithout(pod, TRACKING);
   return mergePatch(pod, {
     metadata: { resourceVersion: resourceVersionOf(pod), finalizers },
   });

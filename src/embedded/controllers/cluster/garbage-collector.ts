@@ -16,7 +16,7 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import { ownersOf } from "../runtime/owner-reference.ts";
-import { mergePatch, remove, type Write, warn } from "../runtime/writes.ts";
+import { finalizersWithout, mergePatch, remove, type Write, warn } from "../runtime/writes.ts";
 
 const FOREGROUND = "foregroundDeletion";
 const ORPHAN = "orphan";
@@ -183,8 +183,7 @@ function withoutOwners(object: JsonObject, uids: ReadonlySet<string>): Write {
 }
 
 function withoutFinalizer(object: JsonObject, finalizer: string): Write {
-  const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
-  return withMetadata(object, { finalizers: kept.length === 0 ? null : kept });
+  return withMetadata(object, { finalizers: finalizersWithout(object, finalizer) });
 }
 
 /** A merge patch replaces a whole list; the resourceVersion guards it. */

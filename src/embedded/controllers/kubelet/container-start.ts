@@ -19,7 +19,7 @@ export interface StartedContainer {
   readonly isStuck: boolean;
 }
 
-interface StartTry {
+export interface StartTry {
   readonly pod: JsonObject;
   readonly now: number;
   /** How often the pod was tried before. */

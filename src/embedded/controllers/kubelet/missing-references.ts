@@ -18,22 +18,19 @@ export function findMissingReference(
   view: ClusterView,
 ): MissingReference | undefined {
   const { namespace } = idOf(pod);
-  for (const volume of listAt(pod, "spec", "volumes")) {
-    const message = volumeSources(volume)
-      .map((source) => missing(source, namespace, view))
-      .find((each) => each !== undefined);
-    const of = textAt(volume, "name") ?? "";
-    if (message !== undefined) return { kind: "volume", of, message };
-  }
-  for (const container of [
+  const containers = [
     ...listAt(pod, "spec", "initContainers"),
     ...listAt(pod, "spec", "containers"),
-  ]) {
-    const message = environmentSources(container)
+  ];
+  const readers = [
+    ...listAt(pod, "spec", "volumes").map((each) => ["volume", each, volumeSources(each)] as const),
+    ...containers.map((each) => ["environment", each, environmentSources(each)] as const),
+  ];
+  for (const [kind, reader, sources] of readers) {
+    const message = sources
       .map((source) => missing(source, namespace, view))
       .find((each) => each !== undefined);
-    const of = textAt(container, "name") ?? "";
-    if (message !== undefined) return { kind: "environment", of, message };
+    if (message !== undefined) return { kind, of: textAt(reader, "name") ?? "", message };
   }
   return undefined;
 }

@@ -6,7 +6,7 @@ import { type ClusterView, type Decision, SETTLED } from "../runtime/controller.
 import { controllerOf } from "../runtime/owner-reference.ts";
 import { backOffAfter } from "../runtime/pace.ts";
 import { remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
-import { type StartedContainer, startContainer } from "./container-start.ts";
+import { type StartedContainer, type StartTry, startContainer } from "./container-start.ts";
 import type { KubeletDesk } from "./kubelet-state.ts";
 import { findMissingReference, type MissingReference } from "./missing-references.ts";
 import {
@@ -140,13 +140,7 @@ function mark(container: Container, of: string, message: string): JsonObject {
     : container.last;
 }
 
-function attemptOf({
-  pod,
-  view,
-  clock,
-  pace,
-  pulled,
-}: KubeletDesk): Parameters<typeof startContainer>[1] {
+function attemptOf({ pod, view, clock, pace, pulled }: KubeletDesk): StartTry {
   return { pod, now: view.now, failures: clock.failures, backOffMs: pace.backOffMs, pulled };
 }
 

@@ -1,4 +1,10 @@
-import { isJsonEqual, type JsonObject, objectAt } from "../../../core/object/json.ts";
+import {
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+} from "../../../core/object/json.ts";
 import { definedOnly } from "../../base/fields.ts";
 
 /** What an Event says. */
@@ -71,4 +77,10 @@ export function orNone(count: number): number | undefined {
 
 function eventWrite(about: JsonObject, event: EventText): Write {
   return { kind: "event", about, event };
+}
+
+/** The finalizers of an object but one, for a merge patch: `null` removes the empty list. */
+export function finalizersWithout(object: JsonObject, finalizer: string): Json {
+  const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
+  return kept.length === 0 ? null : kept;
 }

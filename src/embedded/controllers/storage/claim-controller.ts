@@ -20,7 +20,15 @@ import {
   SETTLED,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
-import { create, mergePatch, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
+import {
+  create,
+  finalizersWithout,
+  mergePatch,
+  tell,
+  type Write,
+  warn,
+  writeStatus,
+} from "../runtime/writes.ts";
 
 const PROTECTION = "kubernetes.io/pvc-protection";
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
@@ -65,8 +73,7 @@ function concerns(change: Change, view: ClusterView): readonly Place[] {
 function letGo(claim: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(claim, "metadata", "finalizers");
   if (!finalizers.includes(PROTECTION) || isUsed(claim, view)) return [];
-  const kept = finalizers.filter((each) => each !== PROTECTION);
-  return [mergePatch(claim, { metadata: { finalizers: kept.length === 0 ? null : kept } })];
+  return [mergePatch(claim, { metadata: { finalizers: finalizersWithout(claim, PROTECTION) } })];
 }
 
 function isUsed(claim: JsonObject, view: ClusterView): boolean {

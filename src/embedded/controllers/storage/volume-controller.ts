@@ -9,7 +9,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { mergePatch, remove, writeStatus } from "../runtime/writes.ts";
+import { finalizersWithout, mergePatch, remove, writeStatus } from "../runtime/writes.ts";
 
 const PROTECTION = "kubernetes.io/pv-protection";
 
@@ -39,8 +39,7 @@ function decide(place: Place, view: ClusterView): Decision {
   if (isTerminating(volume)) {
     const finalizers = listAt(volume, "metadata", "finalizers");
     if (phase === "Bound" || !finalizers.includes(PROTECTION)) return SETTLED;
-    const kept = finalizers.filter((each) => each !== PROTECTION);
-    const next = kept.length === 0 ? null : kept;
+    const next = finalizersWithout(volume, PROTECTION);
     return { writes: [mergePatch(volume, { metadata: { finalizers: next } })] };
   }
   if (textAt(volume, "status", "phase") !== phase) {

@@ -105,25 +105,19 @@ function jobWarnings(next: JsonObject, live: JsonObject | undefined): readonly s
 }
 
 /** The name of a workload becomes part of the names of its pods. */
-function nameWarnings(object: JsonObject): readonly string[] {
+function nameWarnings(object: JsonObject, use = "Pod names and hostnames"): readonly string[] {
   const faults = labelName(textAt(object, "metadata", "name") ?? "");
   return faults.length === 0
     ? []
     : [
-        `metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended: [${faults.join(" ")}]`,
+        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${faults.join(" ")}]`,
       ];
 }
 
 function podObjectWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   if (live !== undefined && isJsonEqual(next["spec"], live["spec"])) return [];
-  const name = textAt(next, "metadata", "name") ?? "";
-  const faults = live === undefined ? labelName(name) : [];
   return [
-    ...(faults.length === 0
-      ? []
-      : [
-          `metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [${faults.join(" ")}]`,
-        ]),
+    ...(live === undefined ? nameWarnings(next, "the Pod's hostname") : []),
     ...podWarnings(objectAt(next, "spec") ?? {}, "spec"),
   ];
 }

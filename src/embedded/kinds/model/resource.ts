@@ -67,13 +67,12 @@ export interface ScalePaths {
   readonly selector: readonly string[];
 }
 
-/** One kind as it is served in one version. */
-export interface Resource {
+/** What discovery says about one kind. */
+export interface ResourceRow {
   /** Empty for the core group. */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  readonly listKind: string;
   readonly plural: string;
   readonly singular: string;
   readonly shortNames: readonly string[];
@@ -81,6 +80,11 @@ export interface Resource {
   readonly isNamespaced: boolean;
   readonly verbs: readonly string[];
   readonly subresources: readonly Subresource[];
+}
+
+/** One kind as it is served in one version. */
+export interface Resource extends ResourceRow {
+  readonly listKind: string;
   readonly scale: ScalePaths | undefined;
   /** Of the whole object. */
   readonly schema: Schema;

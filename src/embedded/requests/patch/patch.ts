@@ -62,7 +62,7 @@ function applyPatch(call: ObjectCall, world: World): ObjectAnswer {
 }
 
 function createApplied(config: JsonObject, writing: Writing): ObjectAnswer {
-  const { call, world, options } = writing;
+  const { call } = writing;
   const { resource, subresource } = call;
   // Odd, but so it is: the status of a kind that a replacement creates is created as well.
   const isCreated = subresource === "" || (subresource === "status" && isCreatedByUpdate(resource));
@@ -73,11 +73,7 @@ function createApplied(config: JsonObject, writing: Writing): ObjectAnswer {
   const next = matchIdentity(withoutVersion(tracked), call);
   const uid = textAt(config, "metadata", "uid") ?? "";
   if (uid !== "") throw missingUid(call, uid);
-  const created = insertObject(resource.strategy.setDefaults(asNew(next)), {
-    call,
-    world,
-    isDryRun: options.isDryRun,
-  });
+  const created = insertObject(resource.strategy.setDefaults(asNew(next)), writing);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 

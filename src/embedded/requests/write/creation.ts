@@ -24,7 +24,7 @@ export function createObject(call: ObjectCall, world: World): ObjectAnswer {
 
 /** Creates an object that was read. */
 function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
-  const { call, world, options } = writing;
+  const { call, world } = writing;
   const { resource } = call;
   const matched = matchNamespace(object, call);
   const next = resource.strategy.setDefaults(asNew(matched));
@@ -34,7 +34,7 @@ function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
   if (resource.answer !== undefined) {
     return { code: 201, body: resource.answer(tracked, world), warnings: [] };
   }
-  const created = insertObject(tracked, { call, world, isDryRun: options.isDryRun });
+  const created = insertObject(tracked, writing);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
@@ -57,15 +57,12 @@ const NAMES_MAX = 8;
  * @param tracked - With defaults and managedFields.
  * @throws {StatusError} 404 without its namespace, 422 for faults, 409 when the name is taken.
  */
-export function insertObject(
-  tracked: JsonObject,
-  { call, world, isDryRun }: { call: ObjectCall; world: World; isDryRun: boolean },
-): Written {
+export function insertObject(tracked: JsonObject, { call, world, options }: Writing): Written {
   const { resource } = call;
   const { strategy } = resource;
   checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", world });
   const { object, warnings: ownerWarnings } = dedupeOwners(tracked);
-  const named = withSystemFields(object, { call, world });
+  const named = withSystemFields(object, call, world);
   const prepared = withGeneration(strategy.prepareCreate(named, world), resource);
   const next = strategy.setDefaults(prepared);
   const name = textAt(next, "metadata", "name") ?? "";
@@ -81,7 +78,7 @@ export function insertObject(
   const place = { ...placeOf(call), name };
   const other = world.store.get(place);
   if (other !== undefined) throw alreadyExists(resource, other).withWarnings(warnings);
-  if (isDryRun) return { object: next, warnings };
+  if (options.isDryRun) return { object: next, warnings };
   if ((textAt(next, "metadata", "resourceVersion") ?? "") !== "") {
     throw internalError("resourceVersion should not be set on objects to be created");
   }
@@ -89,20 +86,13 @@ export function insertObject(
 }
 
 /** What only the server says about a new object. */
-function withSystemFields(
-  object: JsonObject,
-  { call, world }: { call: ObjectCall; world: World },
-): JsonObject {
+function withSystemFields(object: JsonObject, call: ObjectCall, world: World): JsonObject {
   const metadata = objectAt(object, "metadata") ?? {};
-  return {
-    ...object,
-    metadata: {
-      ...metadata,
-      ...generatedName(metadata, { call, world }),
-      uid: world.newUid(),
-      creationTimestamp: timeText(world.now()),
-    },
-  };
+  return withMetadata(object, {
+    ...generatedName(metadata, call, world),
+    uid: world.newUid(),
+    creationTimestamp: timeText(world.now()),
+  });
 }
 
 /** A new object as its writer may describe it: what tells of a deletion is dropped. */
@@ -122,10 +112,7 @@ export function withoutVersion(object: JsonObject): JsonObject {
   return { ...object, metadata };
 }
 
-function generatedName(
-  metadata: JsonObject,
-  { call, world }: { call: ObjectCall; world: World },
-): JsonObject {
+function generatedName(metadata: JsonObject, call: ObjectCall, world: World): JsonObject {
   const prefix = textAt(metadata, "generateName") ?? "";
   if (prefix === "" || (textAt(metadata, "name") ?? "") !== "") return {};
   const place = placeOf(call);

@@ -17,21 +17,22 @@ export function updateObject(call: ObjectCall, world: World): ObjectAnswer {
   return carryWarnings(warnings, () => putObject(object, { call, world, options }));
 }
 
-function putObject(object: JsonObject, { call, world, options }: Writing): ObjectAnswer {
+function putObject(object: JsonObject, writing: Writing): ObjectAnswer {
+  const { call, world } = writing;
   const next = matchIdentity(object, call);
   const live = findLive(call, world);
   if (live === undefined) {
-    const created = createByUpdate(next, { call, world, options });
+    const created = createByUpdate(next, writing);
     return { code: 201, body: created.object, warnings: created.warnings };
   }
   checkUid(call, { uid: textAt(next, "metadata", "uid") ?? "", live });
-  const written = replaceObject({ call, world, options, live, next });
+  const written = replaceObject({ ...writing, live, next });
   return { code: 200, body: written.object, warnings: written.warnings };
 }
 
 /** @throws {StatusError} 404 for kinds that are only replaced. */
 function createByUpdate(next: JsonObject, writing: Writing): Written {
-  const { call, world, options } = writing;
+  const { call } = writing;
   const { resource } = call;
   if (!isCreatedByUpdate(resource) || call.subresource !== "") throw notFound(resource, call.name);
   const uid = textAt(next, "metadata", "uid") ?? "";
@@ -40,5 +41,5 @@ function createByUpdate(next: JsonObject, writing: Writing): Written {
   const tracked = trackWithinLimits(filled, () =>
     trackUpdate({ ...writerOf(writing), live: undefined, next: filled }),
   );
-  return insertObject(tracked, { call, world, isDryRun: options.isDryRun });
+  return insertObject(tracked, writing);
 }

@@ -5,6 +5,7 @@ import {
   type Json,
   type JsonObject,
   listAt,
+  objectAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, required } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
@@ -61,20 +62,8 @@ const KIND_DETAIL =
 /** Whole objects inside an object need an apiVersion and a kind. Their metadata is not checked. */
 function checkEmbedded(value: Json, schema: Schema, path: string): readonly Fault[] {
   if (schema.go !== undefined) return [];
-  if (isJsonList(value)) {
-    const { items } = schema;
-    if (items === undefined) return [];
-    return value.flatMap((item, index) => checkEmbedded(item, items, `${path}[${index}]`));
-  }
-  if (!isJsonObject(value)) return [];
-  const inner = Object.entries(value).flatMap(([name, each]) => {
-    const field = schema.properties.get(name);
-    if (field !== undefined) return checkEmbedded(each, field, childPath(path, name));
-    return schema.values === undefined
-      ? []
-      : checkEmbedded(each, schema.values, `${path}[${name}]`);
-  });
-  return schema.isEmbeddedObject ? [...checkTypeFields(value, path), ...inner] : inner;
+  const own = isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
+  return [...own, ...checkBelow(value, schema, path, checkEmbedded)];
 }
 
 function checkTypeFields(object: JsonObject, path: string): readonly Fault[] {
@@ -103,25 +92,8 @@ function detailOf(name: "apiVersion" | "kind", value: string): string | undefine
 /** Items of sets and keys of the items of maps must differ; each value that repeats is told once. */
 function checkListKeys(value: Json, schema: Schema, path: string): readonly Fault[] {
   if (schema.go !== undefined) return [];
-  if (isJsonList(value)) return checkList(value, schema, path);
-  if (!isJsonObject(value)) return [];
-  return Object.entries(value).flatMap(([name, each]) => {
-    const field = schema.properties.get(name);
-    if (field !== undefined) return checkListKeys(each, field, childPath(path, name));
-    return schema.values === undefined
-      ? []
-      : checkListKeys(each, schema.values, `${path}[${name}]`);
-  });
-}
-
-function checkList(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
-  const { items } = schema;
-  const own = ownFaults(list, schema, path);
-  if (items === undefined) return own;
-  return [
-    ...own,
-    ...list.flatMap((item, index) => checkListKeys(item, items, `${path}[${index}]`)),
-  ];
+  const own = isJsonList(value) ? ownFaults(value, schema, path) : [];
+  return [...own, ...checkBelow(value, schema, path, checkListKeys)];
 }
 
 function ownFaults(list: readonly Json[], schema: Schema, path: string): readonly Fault[] {
@@ -151,5 +123,20 @@ function repeatedIn(values: readonly Json[], path: string): readonly Fault[] {
     times.set(text, seen + 1);
     const field = `${path}[${index}]`;
     return seen === 1 ? [{ kind: "duplicate", field, value, detail: "" } as const] : [];
+  });
+}
+
+type Check = (value: Json, schema: Schema, path: string) => readonly Fault[];
+
+/** Runs `check` on each item or field of a value that the schema describes. */
+function checkBelow(value: Json, schema: Schema, path: string, check: Check): readonly Fault[] {
+  const { items, values, properties } = schema;
+  if (isJsonList(value) && items !== undefined) {
+    return value.flatMap((item, index) => check(item, items, `${path}[${index}]`));
+  }
+  return Object.entries(objectAt(value) ?? {}).flatMap(([name, each]) => {
+    const field = properties.get(name);
+    if (field !== undefined) return check(each, field, childPath(path, name));
+    return values === undefined ? [] : check(each, values, `${path}[${name}]`);
   });
 }
