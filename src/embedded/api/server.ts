@@ -7,7 +7,7 @@ import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { Certificate } from "./credentials/certificate.ts";
 import { OpenApi } from "./discovery/open-api.ts";
 import { isTooLong } from "./http/api-request.ts";
-import { openBacklog } from "./http/backlog.ts";
+import { openBacklog } from "./http/outlet.ts";
 import { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { answerRequest, type RequestContext } from "./request-handler.ts";
 import { ToldLines } from "./watch/watch-events.ts";

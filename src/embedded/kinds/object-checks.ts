@@ -42,8 +42,7 @@ import { endpointSliceFaults, endpointsFaults } from "./network/endpoint-checks.
 import { ingressFaults } from "./network/ingress-checks.ts";
 import { networkPolicyFaults } from "./network/network-policy-checks.ts";
 import { podSpecFaults, templateFaults } from "./pods/pod-spec-checks.ts";
-import { claimSpecFaults } from "./storage/claim-checks.ts";
-import { persistentVolumeFaults } from "./storage/persistent-volume-checks.ts";
+import { claimSpecFaults, persistentVolumeFaults } from "./storage/storage-checks.ts";
 
 type Check = Strategy["validate"];
 

@@ -1,5 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import { invalidObject } from "../base/invalid-object.ts";
+import { invalidObject } from "../base/fault.ts";
 import { PODS, placeIn } from "./model/collections.ts";
 import type { Resource } from "./model/resource.ts";
 

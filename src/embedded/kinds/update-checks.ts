@@ -12,7 +12,7 @@ import { definitionUpdateFaults } from "./extensions/definition-checks.ts";
 import type { Strategy } from "./model/resource.ts";
 import { serviceUpdateFaults } from "./network/service-checks.ts";
 import { podUpdateFaults } from "./pods/pod-update-checks.ts";
-import { claimUpdateFaults } from "./storage/claim-checks.ts";
+import { claimUpdateFaults } from "./storage/storage-checks.ts";
 import { fixed } from "./syntax/field-checks.ts";
 
 type Check = Strategy["validateUpdate"];

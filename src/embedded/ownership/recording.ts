@@ -11,8 +11,8 @@ import {
   unionSets,
 } from "../../core/ownership/fields/field-set.ts";
 import { internalError } from "../base/status-error.ts";
-import type { Conflict } from "./entries/conflict-error.ts";
 import {
+  type Conflict,
   giveWay,
   limitUpdaters,
   type Manager,
@@ -27,8 +27,7 @@ import {
   type Writer,
 } from "./tracked-resource.ts";
 import { type Comparison, compareValues } from "./values/comparison.ts";
-import { fieldPathOf } from "./values/field-path.ts";
-import { fitSet, ownedSet } from "./values/field-sets.ts";
+import { fieldPathOf, fitSet, ownedSet } from "./values/field-sets.ts";
 import { mergeValues } from "./values/merge.ts";
 import { pruneDropped } from "./values/pruning.ts";
 

@@ -16,8 +16,8 @@ import {
 import type { FieldPath } from "../../core/ownership/fields/path.ts";
 import { internalError } from "../base/status-error.ts";
 import { makeSchema } from "../schema/schema.ts";
-import { conflictError } from "./entries/conflict-error.ts";
 import {
+  conflictError,
   type Manager,
   type Managers,
   managerIdentity,
@@ -27,7 +27,7 @@ import {
 import { managersOf, withManagers } from "./entries/managed-fields.ts";
 import { isKnownVersion, recordApply, recordUpdate } from "./recording.ts";
 import type { TrackedResource, Writer } from "./tracked-resource.ts";
-import { fieldPathOf } from "./values/field-path.ts";
+import { fieldPathOf } from "./values/field-sets.ts";
 
 interface ScaleWrite extends Writer {
   /** The object that is scaled. */

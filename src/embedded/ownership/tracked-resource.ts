@@ -1,7 +1,6 @@
 import { EMPTY_SET, type FieldSet, fieldSetOf } from "../../core/ownership/fields/field-set.ts";
 import type { Schema } from "../schema/schema.ts";
-import { fieldPathOf } from "./values/field-path.ts";
-import { excludePaths } from "./values/field-sets.ts";
+import { excludePaths, fieldPathOf } from "./values/field-sets.ts";
 
 /** What ownership has to know of a kind. Every `Resource` is one. */
 export interface TrackedResource {

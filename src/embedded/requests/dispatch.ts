@@ -1,18 +1,16 @@
 import { methodNotAllowed, noSuchResource, notFound } from "../base/status-error.ts";
 import type { Resource, Subresource, World } from "../kinds/model/resource.ts";
 import { sharingTime } from "../kinds/model/time-limit.ts";
+import { requireLive } from "./call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "./call/object-call.ts";
-import { requireLive } from "./call/object-place.ts";
 import { deleteCollection, deleteObject } from "./delete/deletion.ts";
 import { answerPatch } from "./patch/patch.ts";
 import { listObjects, readObject } from "./read/reads.ts";
-import { bindPod } from "./subresources/binding.ts";
-import { evictPod } from "./subresources/eviction.ts";
-import { finalizeNamespace } from "./subresources/namespace-finalization.ts";
+import { bindPod, evictPod } from "./subresources/pod-subresources.ts";
 import { answerScale } from "./subresources/scale.ts";
 import { requestToken } from "./subresources/token-request.ts";
 import { createObject } from "./write/creation.ts";
-import { updateObject } from "./write/update.ts";
+import { finalizeNamespace, updateObject } from "./write/update.ts";
 
 /**
  * Carries out one request about objects as kube-apiserver 1.34 does it. Synchronous: what the answer says is in the store

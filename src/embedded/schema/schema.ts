@@ -96,3 +96,8 @@ export function plainTypeOf(type: string | undefined): Schema["type"] {
 export function listTypeOf(type: string | undefined): Schema["listType"] {
   return type === "map" || type === "set" ? type : "atomic";
 }
+
+/** Path of a field of the object at `path`: `spec.replicas`; the bare name below the whole object. */
+export function childPath(path: string, name: string): string {
+  return path === "" ? name : `${path}.${name}`;
+}

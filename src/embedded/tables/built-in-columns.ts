@@ -9,9 +9,8 @@ import {
   NAME_COLUMN,
   textCell,
 } from "./cells/column.ts";
-import { CLUSTER_COLUMNS } from "./cluster-columns.ts";
+import { CLUSTER_COLUMNS, EVENT_COLUMNS } from "./cluster-columns.ts";
 import { CONFIG_COLUMNS } from "./config-columns.ts";
-import { EVENT_COLUMNS } from "./event-columns.ts";
 import { NETWORK_COLUMNS } from "./network-columns.ts";
 import { POD_COLUMNS } from "./pod-columns.ts";
 import { STORAGE_COLUMNS } from "./storage-columns.ts";

@@ -8,7 +8,7 @@ import {
 import { type FieldSet, pathsOf } from "../../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../../src/core/ownership/fields/fields-v1.ts";
 import type { TrackedResource } from "../../../src/embedded/ownership/tracked-resource.ts";
-import { fieldPathText } from "../../../src/embedded/ownership/values/field-path.ts";
+import { fieldPathText } from "../../../src/embedded/ownership/values/field-sets.ts";
 import { schemaOfCrd } from "../../../src/embedded/schema/crd-schema.ts";
 import { loadKubernetesTypes } from "../../../src/embedded/schema/kubernetes-types.ts";
 import { makeSchema } from "../../../src/embedded/schema/schema.ts";

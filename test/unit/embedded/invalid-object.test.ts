@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import type { Fault } from "../../../src/embedded/base/fault.ts";
-import { faultText, invalidObject } from "../../../src/embedded/base/invalid-object.ts";
+import { type Fault, faultText, invalidObject } from "../../../src/embedded/base/fault.ts";
 
 const detail = "so it is";
 

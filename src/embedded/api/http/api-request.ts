@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { StatusError } from "../../base/status-error.ts";
-import type { Backlog } from "./backlog.ts";
+import type { Backlog } from "./outlet.ts";
 
 /** What a handler looks at of a request. */
 export interface ApiRequest {

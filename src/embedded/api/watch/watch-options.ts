@@ -1,5 +1,4 @@
-import { type Fault, forbidden, notSupported } from "../../base/fault.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
+import { type Fault, forbidden, invalidObject, notSupported } from "../../base/fault.ts";
 import { isTrue, wholeNumber } from "../../requests/call/options.ts";
 import { readVersion } from "../../requests/call/resource-version.ts";
 

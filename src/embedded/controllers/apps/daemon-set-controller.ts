@@ -17,8 +17,7 @@ import { definedOnly } from "../../base/fields.ts";
 import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
 import { DAEMON_SETS, isOf, NODES, placeIn } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/adoption.ts";
-import { deletePod, podFromTemplate } from "../pods/pod-control.ts";
+import { claimObjects, deletePod, podFromTemplate } from "../pods/pod-control.ts";
 import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
 import { hashOf, readHistory, trimHistory } from "../pods/revision-history.ts";
 import { matchesNode, NODE_TERMS } from "../pods/scheduler.ts";
@@ -29,9 +28,9 @@ import {
   generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
-import { portionOf } from "./deployment-spec.ts";
+import { portionOf } from "./deployment-replica-sets.ts";
 
 const HASH = "controller-revision-hash";
 

@@ -4,7 +4,7 @@ import { definedOnly, withAnnotations } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { DEPLOYMENTS, isOf, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
 import type { Change, Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/adoption.ts";
+import { claimObjects } from "../pods/pod-control.ts";
 import { isFinished } from "../pods/pod-facts.ts";
 import {
   type ClusterView,
@@ -12,12 +12,13 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import {
   countIn,
   currentAnnotations,
   currentReplicas,
+  deploymentSpecOf,
   isSizedFor,
   newReplicaSet,
   nextRevision,
@@ -29,7 +30,6 @@ import {
   sizeAnnotations,
   sortReplicaSets,
 } from "./deployment-replica-sets.ts";
-import { deploymentSpecOf } from "./deployment-spec.ts";
 import {
   allSets,
   createdCondition,

@@ -4,8 +4,13 @@ import { conditionOf, conditionsOf, findCondition, keepTransition } from "../../
 import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { orNone } from "../runtime/writes.ts";
-import { countIn, type ReplicaSets, replicasOf, sum } from "./deployment-replica-sets.ts";
-import type { DeploymentSpec } from "./deployment-spec.ts";
+import {
+  countIn,
+  type DeploymentSpec,
+  type ReplicaSets,
+  replicasOf,
+  sum,
+} from "./deployment-replica-sets.ts";
 
 /** A Deployment as its controller looks at it. */
 export interface DeploymentFacts {

@@ -27,9 +27,9 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controllerOf } from "../runtime/owner-reference.ts";
+import { controllerOf } from "../runtime/ownership.ts";
 import { writeStatus } from "../runtime/writes.ts";
-import { portionOf } from "./deployment-spec.ts";
+import { portionOf } from "./deployment-replica-sets.ts";
 
 /**
  * Counts how many pods of a PodDisruptionBudget may be evicted.

@@ -6,8 +6,7 @@ import type { StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/adoption.ts";
-import { createPod, deletePod } from "../pods/pod-control.ts";
+import { claimObjects, createPod, deletePod } from "../pods/pod-control.ts";
 import {
   hasLabels,
   isActive,
@@ -23,7 +22,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { orNone, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 /** So many pods are made or deleted at once; the next ones follow when these are there. */

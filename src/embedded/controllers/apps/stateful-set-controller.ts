@@ -12,8 +12,7 @@ import { definedOnly } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { placeIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import type { Place } from "../../store/object-store.ts";
-import { claimObjects } from "../pods/adoption.ts";
-import { podFromTemplate, someOf } from "../pods/pod-control.ts";
+import { claimObjects, podFromTemplate, someOf } from "../pods/pod-control.ts";
 import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-facts.ts";
 import {
   type RevisionHistory,
@@ -27,7 +26,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledObjects, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { create, orNone, remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
 
 const STYLE = { hashLabel: "controller.kubernetes.io/hash" };

@@ -17,7 +17,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controllerOf, selfOrController } from "../runtime/owner-reference.ts";
+import { controllerOf, selfOrController } from "../runtime/ownership.ts";
 import { backOffAfter, type Pace } from "../runtime/pace.ts";
 import {
   finalizersWithout,

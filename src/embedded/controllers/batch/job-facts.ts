@@ -12,7 +12,7 @@ import { definedOnly } from "../../base/fields.ts";
 import { timeOf, timeText } from "../../base/time-text.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-facts.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { controlledObjects } from "../runtime/owner-reference.ts";
+import { controlledObjects } from "../runtime/ownership.ts";
 import { orNone } from "../runtime/writes.ts";
 
 /** Keeps a finished pod until its Job has counted it. */

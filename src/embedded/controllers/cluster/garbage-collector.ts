@@ -15,7 +15,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { ownersOf } from "../runtime/owner-reference.ts";
+import { ownersOf } from "../runtime/ownership.ts";
 import { finalizersWithout, mergePatch, remove, type Write, warn } from "../runtime/writes.ts";
 
 const FOREGROUND = "foregroundDeletion";

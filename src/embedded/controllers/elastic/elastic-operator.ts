@@ -24,7 +24,7 @@ import {
   type Decision,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledBy, selfOrController } from "../runtime/ownership.ts";
 import { create, mergePatch, remove, tell, type Write, writeStatus } from "../runtime/writes.ts";
 import {
   ELASTIC_PRODUCTS,

@@ -1,7 +1,7 @@
 import { type JsonObject, textAt } from "../../../core/object/json.ts";
 import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { controllerOf } from "../runtime/owner-reference.ts";
+import { controllerOf } from "../runtime/ownership.ts";
 import type { Pace } from "../runtime/pace.ts";
 
 /** What the kubelet has before it while it decides about one pod. */

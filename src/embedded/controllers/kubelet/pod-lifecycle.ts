@@ -3,12 +3,17 @@ import { timeOf } from "../../base/time-text.ts";
 import { PODS } from "../../kinds/model/collections.ts";
 import { isFinished, nodeOf } from "../pods/pod-facts.ts";
 import { type ClusterView, type Decision, SETTLED } from "../runtime/controller.ts";
-import { controllerOf } from "../runtime/owner-reference.ts";
+import { controllerOf } from "../runtime/ownership.ts";
 import { backOffAfter } from "../runtime/pace.ts";
 import { remove, tell, type Write, warn, writeStatus } from "../runtime/writes.ts";
-import { type StartedContainer, type StartTry, startContainer } from "./container-start.ts";
+import {
+  findMissingReference,
+  type MissingReference,
+  type StartedContainer,
+  type StartTry,
+  startContainer,
+} from "./container-start.ts";
 import type { KubeletDesk } from "./kubelet-state.ts";
-import { findMissingReference, type MissingReference } from "./missing-references.ts";
 import {
   type Container,
   containersOf,

@@ -24,7 +24,7 @@ import {
   generatedName,
   SETTLED,
 } from "../runtime/controller.ts";
-import { controlledBy, selfOrController } from "../runtime/owner-reference.ts";
+import { controlledBy, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 const MANAGED_BY = "endpoints.kubernetes.io/managed-by";

@@ -9,7 +9,7 @@ import {
 import { idOf, podTemplateOf } from "../../../core/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { controlledBy, controlledObjects } from "../runtime/owner-reference.ts";
+import { controlledBy, controlledObjects } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */

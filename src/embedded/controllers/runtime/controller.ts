@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../core/object/json.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Collection, Place } from "../../store/object-store.ts";
-import type { UncontrolledKind } from "./owner-index.ts";
+import type { UncontrolledKind } from "./ownership.ts";
 import type { Write } from "./writes.ts";
 
 /** The cluster as it is now. */

@@ -5,9 +5,9 @@ import {
   objectAt,
   textAt,
 } from "../../../core/object/json.ts";
+import { labelName } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { Strategy } from "../model/resource.ts";
-import { labelName } from "../syntax/name-syntax.ts";
 import { podWarnings } from "./pod-warnings.ts";
 
 type Warn = NonNullable<Strategy["warn"]>;

@@ -1,8 +1,8 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { pathSegment } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { choiceFaults, itemFaults, objectFaults, requiredFaults } from "../syntax/field-checks.ts";
-import { pathSegment } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 /** Types of metrics, and the field that each one fills. */

@@ -1,12 +1,13 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { labelName } from "../../base/name-syntax.ts";
 import {
   enduringFaults,
   mismatchFaults,
   templateFaults,
   templateMetadataFaults,
 } from "../pods/pod-spec-checks.ts";
-import { claimSpecFaults } from "../storage/claim-checks.ts";
+import { claimSpecFaults } from "../storage/storage-checks.ts";
 import {
   choiceFaults,
   isNoShare,
@@ -16,7 +17,6 @@ import {
   overAllFaults,
   shareFaults,
 } from "../syntax/field-checks.ts";
-import { labelName } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 const TEMPLATE = "spec.template";

@@ -1,8 +1,7 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, required, tooManyBytes } from "../../base/fault.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import { labelKeyFaults, labelName } from "../../base/name-syntax.ts";
 import { choiceFaults, itemFaults, requiredFaults } from "../syntax/field-checks.ts";
-import { labelName } from "../syntax/name-syntax.ts";
 
 /** Of a priority that people give; more is the system's. */
 const PRIORITY_MAX = 1_000_000_000;

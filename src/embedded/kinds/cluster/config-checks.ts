@@ -1,6 +1,6 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
-import { configKey } from "../syntax/name-syntax.ts";
+import { configKey } from "../../base/name-syntax.ts";
 
 /** Bytes of all values of a ConfigMap or a Secret. */
 const SIZE_MAX = 1_048_576;

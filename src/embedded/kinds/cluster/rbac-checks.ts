@@ -1,8 +1,7 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import { pathSegment, subdomainName } from "../../base/name-syntax.ts";
 import { itemFaults, optionalFaults, requiredFaults } from "../syntax/field-checks.ts";
-import { pathSegment } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 const GROUP = "rbac.authorization.k8s.io";

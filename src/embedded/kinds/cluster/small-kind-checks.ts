@@ -1,6 +1,6 @@
 import { type JsonObject, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import { addressRange, labelKeyFaults } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {
   choiceFaults,
@@ -11,7 +11,6 @@ import {
   shareFaults,
   textFaults,
 } from "../syntax/field-checks.ts";
-import { addressRange } from "../syntax/name-syntax.ts";
 import { EFFECTS } from "../syntax/scheduling-checks.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 

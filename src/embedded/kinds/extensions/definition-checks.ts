@@ -9,10 +9,9 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import { oldLabelName, subdomainName } from "../../base/name-syntax.ts";
 import { withinTime } from "../model/time-limit.ts";
 import { requiredFaults, textFaults } from "../syntax/field-checks.ts";
-import { oldLabelName } from "../syntax/name-syntax.ts";
 import {
   columnFaults,
   conversionFaults,

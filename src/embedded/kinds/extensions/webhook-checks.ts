@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import { subdomainName } from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   fieldOf,

@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { type JsonObject, listAt, numberAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import { address, labelName, subdomainName } from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   itemFaults,
@@ -9,7 +9,6 @@ import {
   PROTOCOLS,
   portNumberFaults,
 } from "../syntax/field-checks.ts";
-import { address, labelName } from "../syntax/name-syntax.ts";
 import { specialAddressFaults } from "./service-checks.ts";
 
 const ADDRESS_TYPES = ["FQDN", "IPv4", "IPv6"];

@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, invalidOrAbsent, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import { oldLabelName, portName, subdomainName, wildcardName } from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   itemFaults,
@@ -17,7 +17,6 @@ import {
   portNumberFaults,
   requiredFaults,
 } from "../syntax/field-checks.ts";
-import { oldLabelName, portName, wildcardName } from "../syntax/name-syntax.ts";
 
 const PATH_TYPES = ["Exact", "ImplementationSpecific", "Prefix"];
 

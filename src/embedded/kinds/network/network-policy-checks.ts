@@ -1,8 +1,8 @@
 import { BlockList, isIP } from "node:net";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
+import { addressRange } from "../../base/name-syntax.ts";
 import { choiceFaults, itemFaults, objectFaults, portFaults } from "../syntax/field-checks.ts";
-import { addressRange } from "../syntax/name-syntax.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
 const TYPES = ["Ingress", "Egress"];

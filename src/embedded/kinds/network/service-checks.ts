@@ -8,8 +8,13 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import {
+  address,
+  addressRange,
+  labelKeyFaults,
+  labelName,
+  subdomainName,
+} from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   itemFaults,
@@ -17,7 +22,6 @@ import {
   portFaults,
   portNumberFaults,
 } from "../syntax/field-checks.ts";
-import { address, addressRange, labelName } from "../syntax/name-syntax.ts";
 import { labelFaults } from "../syntax/selector.ts";
 import { hasClusterAddress, hasHealthPort, isHeadless, serviceType } from "./service-fields.ts";
 

@@ -7,6 +7,7 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, missing, required } from "../../base/fault.ts";
+import { labelName, portName, relativePath } from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   itemFaults,
@@ -15,7 +16,6 @@ import {
   portNumberFaults,
   requiredFaults,
 } from "../syntax/field-checks.ts";
-import { labelName, portName, relativePath } from "../syntax/name-syntax.ts";
 import { environmentFaults } from "./environment-checks.ts";
 import { lifecycleFaults, probesFaults } from "./handler-checks.ts";
 import { resizeFaults, resourceFaults } from "./resource-checks.ts";

@@ -1,14 +1,17 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import {
+  configKey,
+  environmentName,
+  labelKeyFaults,
+  subdomainName,
+} from "../../base/name-syntax.ts";
 import {
   itemFaults,
   objectFaults,
   optionalFaults,
   requiredFaults,
 } from "../syntax/field-checks.ts";
-import { configKey, environmentName } from "../syntax/name-syntax.ts";
 
 /** Fields that an environment variable may take its value from. */
 const POD_FIELDS = [

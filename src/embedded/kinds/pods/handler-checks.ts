@@ -1,5 +1,6 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, invalid, required } from "../../base/fault.ts";
+import { headerName } from "../../base/name-syntax.ts";
 import {
   choiceFaults,
   itemFaults,
@@ -10,7 +11,6 @@ import {
   portNumberFaults,
   requiredFaults,
 } from "../syntax/field-checks.ts";
-import { headerName } from "../syntax/name-syntax.ts";
 
 const FIGURES = [
   "initialDelaySeconds",

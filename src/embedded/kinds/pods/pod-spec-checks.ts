@@ -7,10 +7,14 @@ import {
   notSupported,
   required,
 } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import {
+  address,
+  labelKeyFaults,
+  labelName,
+  searchDomain,
+  subdomainName,
+} from "../../base/name-syntax.ts";
 import { choiceFaults, itemFaults, optionalFaults, textFaults } from "../syntax/field-checks.ts";
-import { address, labelName, searchDomain } from "../syntax/name-syntax.ts";
 import { affinityFaults, spreadFaults, tolerationFaults } from "../syntax/scheduling-checks.ts";
 import { isSelected, labelFaults } from "../syntax/selector.ts";
 import { containersFaults } from "./container-checks.ts";

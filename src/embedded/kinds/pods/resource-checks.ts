@@ -1,6 +1,6 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, notSupported, required } from "../../base/fault.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
+import { labelKeyFaults } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { itemFaults } from "../syntax/field-checks.ts";
 

@@ -1,8 +1,14 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
+import {
+  configKey,
+  labelName,
+  relativePath,
+  subdomainName,
+  withoutBacksteps,
+} from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { claimSpecFaults } from "../storage/claim-checks.ts";
+import { claimSpecFaults } from "../storage/storage-checks.ts";
 import {
   choiceFaults,
   fieldOf,
@@ -12,7 +18,6 @@ import {
   oneOfFaults,
   requiredFaults,
 } from "../syntax/field-checks.ts";
-import { configKey, labelName, relativePath, withoutBacksteps } from "../syntax/name-syntax.ts";
 import { fieldReferenceFaults, resourceReferenceFaults } from "./environment-checks.ts";
 
 const HOST_PATH_TYPES = [

@@ -16,8 +16,8 @@ import {
   notSupported,
   required,
 } from "../../base/fault.ts";
+import { portName } from "../../base/name-syntax.ts";
 import type { Strategy } from "../model/resource.ts";
-import { portName } from "./name-syntax.ts";
 
 /** What is wrong with a text, in the server's words; empty when nothing is. */
 type Syntax = (text: string) => readonly string[];

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { duplicate, type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
+import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
 import { choiceFaults, itemFaults, objectFaults, optionalFaults } from "./field-checks.ts";
 import { operatorFaults, selectorFaults } from "./selector.ts";
 

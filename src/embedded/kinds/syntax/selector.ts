@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { type Fault, forbidden, invalid, required } from "../../base/fault.ts";
-import { labelKeyFaults, labelValueFaults } from "../../store/selectors/label-syntax.ts";
+import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
 import { itemFaults, textFaults } from "./field-checks.ts";
 
 /**

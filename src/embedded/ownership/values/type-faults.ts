@@ -3,7 +3,7 @@ import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../c
 import type { FieldPath } from "../../../core/ownership/fields/path.ts";
 import { goSyntax, goText, goTypeName } from "../../schema/scalars/go-text.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldPathText } from "./field-path.ts";
+import { fieldPathText } from "./field-sets.ts";
 import { fieldTypeOf, itemElement } from "./typed-value.ts";
 
 interface CheckOptions {

@@ -1,12 +1,11 @@
 import { isJsonObject, type Json, type JsonObject, textAt } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
-import { invalid } from "../../base/fault.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
-import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
+import type { BodyType } from "./object-body.ts";
 import { objectOf, wrongShape } from "./parsed-body.ts";
 
 const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;

@@ -10,6 +10,7 @@ import { apiVersionOf } from "../../../core/object/object-id.ts";
 import { badRequest, StatusError, unknownFormat } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf, type World } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
+import { loadKubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { readOptions, type WriteOptions } from "../call/options.ts";
@@ -21,7 +22,6 @@ import {
   unreadableType,
   wrongKind,
 } from "./body-errors.ts";
-import type { BodyType } from "./body-type.ts";
 import {
   objectOf,
   type ParsedBody,
@@ -229,4 +229,20 @@ export function readWrite(
   const options = readOptions(call, call.verb === "create" ? "CreateOptions" : "UpdateOptions");
   const reading = { type, validation: options.fieldValidation, catalogue: world.catalogue };
   return { ...decodeObjectBody(call, reading), options };
+}
+
+/** The type that a body is to be of: the resource's own, or that of a subresource. */
+export interface BodyType {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  readonly schema: Schema;
+  readonly isCustom: boolean;
+}
+
+/** The type of a built-in kind that is sent but not stored, such as `Scale`. @throws {Error} when the table has none. */
+export function bodyTypeOf(of: { group: string; version: string; kind: string }): BodyType {
+  const schema = loadKubernetesTypes().ofKind(of);
+  if (schema === undefined) throw new Error(`the table of types has no ${of.kind}`);
+  return { ...of, schema, isCustom: false };
 }

@@ -3,11 +3,11 @@ import {
   type Fault,
   forbidden,
   invalid,
+  invalidObject,
   notSupported,
   required,
   tooManyBytes,
 } from "../../base/fault.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
 import type { World } from "../../kinds/model/resource.ts";

@@ -12,7 +12,7 @@ import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import type { DeleteOptions, Propagation } from "./delete-options.ts";
+import type { DeleteOptions, Propagation } from "./deletion.ts";
 
 /** How an object is to be marked. */
 interface Marking {

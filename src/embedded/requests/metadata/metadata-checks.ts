@@ -8,13 +8,17 @@ import {
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
+import {
+  labelKeyFaults,
+  labelName,
+  oldLabelName,
+  pathSegment,
+  subdomainName,
+} from "../../base/name-syntax.ts";
 import { groupKind } from "../../base/status-error.ts";
-import { subdomainName } from "../../base/subdomain-name.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import { negativeFaults } from "../../kinds/syntax/field-checks.ts";
-import { labelName, oldLabelName, pathSegment } from "../../kinds/syntax/name-syntax.ts";
 import { labelFaults } from "../../kinds/syntax/selector.ts";
-import { labelKeyFaults } from "../../store/selectors/label-syntax.ts";
 
 /** Bytes of all annotations of an object. */
 const ANNOTATIONS_SIZE_MAX = 262_144;

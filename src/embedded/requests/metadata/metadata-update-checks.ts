@@ -6,10 +6,10 @@ import {
   textsAt,
 } from "../../../core/object/json.ts";
 import { type Fault, forbidden } from "../../base/fault.ts";
+import { pathSegment } from "../../base/name-syntax.ts";
 import { quotedText } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import { pathSegment } from "../../kinds/syntax/name-syntax.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import {
   checkMetadata,

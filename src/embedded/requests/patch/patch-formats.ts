@@ -6,15 +6,13 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
-import { invalid } from "../../base/fault.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 import { typeMetaOf, type World } from "../../kinds/model/resource.ts";
 import { goText } from "../../schema/scalars/go-text.ts";
 import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
 import { duplicateErrors, foreignType, missingKind, wrongKind } from "../body/body-errors.ts";
-import type { BodyType } from "../body/body-type.ts";
-import { decodeFields } from "../body/object-body.ts";
+import { type BodyType, decodeFields } from "../body/object-body.ts";
 import { objectOf, parseJsonBody, wrongShape } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import type { WriteOptions } from "../call/options.ts";

@@ -1,12 +1,10 @@
 import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../core/object/json.ts";
-import { invalid } from "../../base/fault.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
+import { invalid, invalidObject } from "../../base/fault.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { World } from "../../kinds/model/resource.ts";
-import { bodyTypeOf } from "../body/body-type.ts";
-import { readWrite } from "../body/object-body.ts";
+import { bodyTypeOf, readWrite } from "../body/object-body.ts";
+import { requireLive } from "../call/identity.ts";
 import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
-import { requireLive } from "../call/object-place.ts";
 
 const TOKEN_REQUEST = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
 const AUDIENCE = "https://kubernetes.default.svc";

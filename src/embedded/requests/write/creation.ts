@@ -1,16 +1,15 @@
 import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
+import { invalidObject } from "../../base/fault.ts";
 import { withMetadata } from "../../base/fields.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
 import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { NAMESPACES } from "../../kinds/model/collections.ts";
 import type { Resource, World } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { readWrite } from "../body/object-body.ts";
-import { matchNamespace } from "../call/identity.ts";
+import { matchNamespace, placeOf } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
-import { placeOf } from "../call/object-place.ts";
 import type { Writing } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
 import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";

@@ -10,14 +10,13 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
-import { type Fault, invalid } from "../../base/fault.ts";
+import { type Fault, invalid, invalidObject } from "../../base/fault.ts";
 import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
-import { invalidObject } from "../../base/invalid-object.ts";
 import { groupKind, internalError, outdated } from "../../base/status-error.ts";
 import type { Resource, Strategy } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
+import { placeOf } from "../call/identity.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import { placeOf } from "../call/object-place.ts";
 import type { Writing } from "../call/options.ts";
 import { versionFault } from "../call/resource-version.ts";
 import { mayGo } from "../delete/deletion-rules.ts";

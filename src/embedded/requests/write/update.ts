@@ -3,9 +3,8 @@ import { notFound } from "../../base/status-error.ts";
 import type { World } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { readWrite } from "../body/object-body.ts";
-import { checkUid, matchIdentity, missingUid } from "../call/identity.ts";
+import { checkUid, findLive, matchIdentity, missingUid, requireLive } from "../call/identity.ts";
 import { carryWarnings, type ObjectAnswer, type ObjectCall } from "../call/object-call.ts";
-import { findLive } from "../call/object-place.ts";
 import type { Writing } from "../call/options.ts";
 import { asNew, insertObject, type Written, withoutVersion } from "./creation.ts";
 import { replaceObject } from "./replacement.ts";
@@ -42,4 +41,18 @@ function createByUpdate(next: JsonObject, writing: Writing): Written {
     trackUpdate({ ...writerOf(writing), live: undefined, next: filled }),
   );
   return insertObject(tracked, writing);
+}
+
+/** Answers a `PUT` of `finalize`, the only way to write `spec.finalizers`: a namespace that goes away goes with the last of them. */
+export function finalizeNamespace(call: ObjectCall, world: World): ObjectAnswer {
+  const { object, warnings, options } = readWrite(call, call.resource, world);
+  const next = matchIdentity(object, call);
+  const live = requireLive(call, world);
+  checkUid(call, { uid: textAt(next, "metadata", "uid") ?? "", live });
+  const written = replaceObject({ call, world, options, live, next, prepare: asWritten });
+  return { code: 200, body: written.object, warnings: [...warnings, ...written.warnings] };
+}
+
+function asWritten(next: JsonObject): JsonObject {
+  return next;
 }

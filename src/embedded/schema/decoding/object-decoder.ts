@@ -1,8 +1,7 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
-import { childPath } from "../child-path.ts";
 import { isNothing } from "../default-values.ts";
-import type { Schema } from "../schema.ts";
+import { childPath, type Schema } from "../schema.ts";
 import { cannotUnmarshal, kindOf } from "./decoding-fault.ts";
 import { decodeTyped } from "./typed-decoder.ts";
 

@@ -1,8 +1,7 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
-import { childPath } from "../child-path.ts";
 import { loadKubernetesTypes } from "../kubernetes-types.ts";
-import type { Schema } from "../schema.ts";
+import { childPath, type Schema } from "../schema.ts";
 import { keepField, zeroOf } from "../zero-value.ts";
 import { type Fault, finalFault, type Place, typeFault } from "./decoding-fault.ts";
 import type { DecodedObject } from "./object-decoder.ts";

@@ -15,9 +15,7 @@ import {
   stripDirectives,
   stripItems,
 } from "./directives.ts";
-import { mergeItems } from "./list-merge.ts";
-import { checkOrder, orderItems } from "./list-order.ts";
-import { serverOrder } from "./server-order.ts";
+import { checkOrder, mergeItems, orderItems, serverOrder } from "./list-merge.ts";
 
 const RETAIN_KEYS = "$retainKeys";
 const DELETE_ITEMS = "$deleteFromPrimitiveList";

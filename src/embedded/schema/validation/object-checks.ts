@@ -9,8 +9,7 @@ import {
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, required } from "../../base/fault.ts";
 import { onlyFields } from "../../base/fields.ts";
-import { childPath } from "../child-path.ts";
-import type { Schema } from "../schema.ts";
+import { childPath, type Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";
 
 /** With one of these the server does not go on to the CEL rules. */

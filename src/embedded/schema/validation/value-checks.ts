@@ -9,9 +9,8 @@ import {
   objectAt,
 } from "../../../core/object/json.ts";
 import { type Fault, invalid, notSupported, required } from "../../base/fault.ts";
-import { childPath } from "../child-path.ts";
 import { schemaOfValue } from "../crd-schema.ts";
-import type { Schema } from "../schema.ts";
+import { childPath, type Schema } from "../schema.ts";
 import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
 
 /** Checks a value and what is in it. `path` is such as `spec.ports[0]`, empty for the whole object. */

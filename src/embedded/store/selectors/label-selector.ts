@@ -1,7 +1,7 @@
 import { compareText } from "../../../core/base/text.ts";
 import { type JsonObject, objectAt } from "../../../core/object/json.ts";
+import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
-import { labelKeyFaults, labelValueFaults } from "./label-syntax.ts";
 
 /** One demand on the labels of an object. */
 interface LabelRequirement {

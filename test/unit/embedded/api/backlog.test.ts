@@ -3,7 +3,7 @@ import {
   type Backlog,
   type Laggard,
   openBacklog,
-} from "../../../../src/embedded/api/http/backlog.ts";
+} from "../../../../src/embedded/api/http/outlet.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,7 +1,6 @@
 import { Writable } from "node:stream";
 import { afterEach, expect, test, vi } from "vitest";
-import { openBacklog } from "../../../../src/embedded/api/http/backlog.ts";
-import { Outlet } from "../../../../src/embedded/api/http/outlet.ts";
+import { Outlet, openBacklog } from "../../../../src/embedded/api/http/outlet.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/object/json.ts";
-import { shapeAnswer, shapeEvent } from "../../../../src/embedded/api/answer-shape.ts";
+import { shapeAnswer, shapeEvent } from "../../../../src/embedded/api/object-handler.ts";
 import { openWorld } from "../requests/open-world.ts";
 
 const SHOP: JsonObject = { metadata: { name: "shop", resourceVersion: "7" } };

@@ -3,12 +3,12 @@ import { type JsonObject, textAt } from "../../../../src/core/object/json.ts";
 import { timeText } from "../../../../src/embedded/base/time-text.ts";
 import {
   currentReplicas,
+  deploymentSpecOf,
   oldScalings,
   type ReplicaSets,
 } from "../../../../src/embedded/controllers/apps/deployment-replica-sets.ts";
-import { deploymentSpecOf } from "../../../../src/embedded/controllers/apps/deployment-spec.ts";
 import { inScaleDownOrder } from "../../../../src/embedded/controllers/apps/replica-set-controller.ts";
-import { parseCronSchedule } from "../../../../src/embedded/controllers/batch/cron-schedule.ts";
+import { parseCronSchedule } from "../../../../src/embedded/controllers/batch/cron-job-controller.ts";
 import { imageVerdict } from "../../../../src/embedded/controllers/kubelet/container-start.ts";
 import { templateHash } from "../../../../src/embedded/controllers/pods/revision-history.ts";
 import { backOffAfter } from "../../../../src/embedded/controllers/runtime/pace.ts";

@@ -5,8 +5,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/object/json.ts";
-import type { Fault } from "../../../../src/embedded/base/fault.ts";
-import { faultText } from "../../../../src/embedded/base/invalid-object.ts";
+import { type Fault, faultText } from "../../../../src/embedded/base/fault.ts";
 import { openCatalogue } from "../../../../src/embedded/kinds/catalogue.ts";
 import type { Resource, World } from "../../../../src/embedded/kinds/model/resource.ts";
 import { checkMetadata } from "../../../../src/embedded/requests/metadata/metadata-checks.ts";

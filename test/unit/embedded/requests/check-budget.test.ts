@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { StatusError, statusOf } from "../../../../src/embedded/base/status-error.ts";
-import { checkBudget } from "../../../../src/embedded/requests/subresources/eviction.ts";
+import { checkBudget } from "../../../../src/embedded/requests/subresources/pod-subresources.ts";
 import { openWorld } from "./open-world.ts";
 
 interface Pod {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
-import { faultText } from "../../../../src/embedded/base/invalid-object.ts";
+import { faultText } from "../../../../src/embedded/base/fault.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
 import { checkValues } from "../../../../src/embedded/schema/validation/object-checks.ts";
 

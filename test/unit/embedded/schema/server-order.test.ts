@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { serverOrder } from "../../../../src/embedded/schema/strategic-merge/server-order.ts";
+import { serverOrder } from "../../../../src/embedded/schema/strategic-merge/list-merge.ts";
 
 function named(names: string): readonly { name: string }[] {
   return names === "" ? [] : names.split(" ").map((name) => ({ name }));

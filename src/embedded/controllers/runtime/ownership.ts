@@ -1,0 +1,132 @@
+import { uniqueBy } from "../../../core/base/collections.ts";
+import { type Json, type JsonObject, listAt, textAt, valueAt } from "../../../core/object/json.ts";
+import { idOf, uidOf } from "../../../core/object/live-object.ts";
+import { groupOf } from "../../../core/object/object-id.ts";
+import { isOf } from "../../kinds/model/collections.ts";
+import type { Change, Collection, ObjectStore, Place } from "../../store/object-store.ts";
+import type { ClusterView } from "./controller.ts";
+
+/** The reference by which an object says that `owner` controls it. */
+export function controlledBy(owner: JsonObject): JsonObject {
+  return {
+    apiVersion: textAt(owner, "apiVersion") ?? "",
+    kind: textAt(owner, "kind") ?? "",
+    name: textAt(owner, "metadata", "name") ?? "",
+    uid: uidOf(owner),
+    controller: true,
+    blockOwnerDeletion: true,
+  };
+}
+
+export function ownersOf(object: JsonObject | undefined): readonly Json[] {
+  return listAt(object, "metadata", "ownerReferences");
+}
+
+export function controllerOf(object: JsonObject | undefined): Json | undefined {
+  return ownersOf(object).find((each) => valueAt(each, "controller") === true);
+}
+
+/** Whether `owner` controls the object, by uid. */
+export function isControlledBy(object: JsonObject, owner: JsonObject): boolean {
+  return textAt(controllerOf(object), "uid") === uidOf(owner);
+}
+
+interface OwnerKind {
+  readonly collection: Collection;
+  readonly kind: string;
+}
+
+/** The objects of one kind that a change concerns: the changed one itself, or the one that controls it or did so before. */
+export function selfOrController(change: Change, owner: OwnerKind): readonly Place[] {
+  if (isOf(change.place, owner.collection)) return [change.place];
+  const now = controllerPlace(change.object, change, owner);
+  const before = controllerPlace(change.before, change, owner);
+  if (now === undefined || before === undefined) return [now ?? before ?? []].flat();
+  return now.name === before.name ? [now] : [before, now];
+}
+
+function controllerPlace(
+  object: JsonObject | undefined,
+  change: Change,
+  { collection, kind }: OwnerKind,
+): Place | undefined {
+  const reference = controllerOf(object);
+  if (textAt(reference, "kind") !== kind) return undefined;
+  if (groupOf(textAt(reference, "apiVersion") ?? "") !== collection.group) return undefined;
+  const name = textAt(reference, "name") ?? "";
+  return { ...collection, namespace: change.place.namespace, name };
+}
+
+/** The objects of one kind that `owner` controls. */
+export function controlledObjects(
+  owner: JsonObject,
+  kind: string,
+  view: ClusterView,
+): readonly JsonObject[] {
+  return view
+    .ownedBy(uidOf(owner))
+    .filter((each) => idOf(each).kind === kind && isControlledBy(each, owner));
+}
+
+/** Which objects name which owner. Kept up to date by following the store. */
+export interface OwnerIndex {
+  ownedBy(uid: string): readonly JsonObject[];
+  /** The Pods and ReplicaSets of a namespace that nobody controls. */
+  uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
+  /** Takes in an object that was there before the index. */
+  add(object: JsonObject): void;
+  stop(): void;
+}
+
+/** Kinds that are adopted when nobody controls them. */
+export type UncontrolledKind = "Pod" | "ReplicaSet";
+
+type Objects = Map<string, Map<string, JsonObject>>;
+
+/** Follows the store from now on; what it held before is to be added. */
+export function openOwnerIndex(store: ObjectStore): OwnerIndex {
+  const objects: Objects = new Map();
+  function add(object: JsonObject): void {
+    for (const key of keysOf(object)) {
+      const found = objects.get(key) ?? new Map<string, JsonObject>();
+      objects.set(key, found.set(uidOf(object), object));
+    }
+  }
+  const stop = store.follow((change) => {
+    if (change.before !== undefined) remove(objects, change.before);
+    if (change.kind !== "deleted") add(change.object);
+  });
+  return {
+    ownedBy: (uid) => [...(objects.get(uid)?.values() ?? [])],
+    uncontrolled: (kind, namespace) => [...(objects.get(`${kind} ${namespace}`)?.values() ?? [])],
+    add,
+    stop,
+  };
+}
+
+/** The objects of all given collections, each once. */
+export function objectsOf(
+  store: ObjectStore,
+  collections: readonly Collection[],
+): readonly { readonly collection: Collection; readonly object: JsonObject }[] {
+  return uniqueBy(collections, (each) => `${each.group}/${each.plural}`).flatMap((collection) =>
+    store.list(collection).items.map((object) => ({ collection, object })),
+  );
+}
+
+function remove(objects: Objects, object: JsonObject): void {
+  for (const key of keysOf(object)) {
+    const found = objects.get(key);
+    found?.delete(uidOf(object));
+    if (found?.size === 0) objects.delete(key);
+  }
+}
+
+/** The uids of its owners, and its kind and namespace when it waits for somebody to control it. */
+function keysOf(object: JsonObject): readonly string[] {
+  const owners = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
+  const { kind, namespace } = idOf(object);
+  const mayBeAdopted = kind === "Pod" || kind === "ReplicaSet";
+  if (!mayBeAdopted || controllerOf(object) !== undefined) return owners;
+  return [...owners, `${kind} ${namespace}`];
+}
