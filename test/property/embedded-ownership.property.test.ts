@@ -18,8 +18,7 @@ import {
 } from "../../src/core/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../src/core/ownership/fields/fields-v1.ts";
 import { compareValues, everyPath } from "../../src/embedded/ownership/values/comparison.ts";
-import { fieldPathText } from "../../src/embedded/ownership/values/field-sets.ts";
-import { ownedSet } from "../../src/embedded/ownership/values/field-sets.ts";
+import { fieldPathText, ownedSet } from "../../src/embedded/ownership/values/field-sets.ts";
 import { mergeValues } from "../../src/embedded/ownership/values/merge.ts";
 import { removePaths } from "../../src/embedded/ownership/values/pruning.ts";
 import { playWrites, type Write } from "../support/ownership/ownership-history.ts";

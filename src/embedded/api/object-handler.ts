@@ -14,7 +14,7 @@ import type { ObjectAnswer } from "../requests/call/object-call.ts";
 import { answerCall } from "../requests/dispatch.ts";
 import { readSelection } from "../requests/read/reads.ts";
 import { scaleColumns } from "../tables/built-in-columns.ts";
-import { renderTable } from "../tables/table.ts";
+import { partialMetadata, renderTable } from "../tables/table.ts";
 import type { ApiRequest } from "./http/api-request.ts";
 import { checkContentType, chooseForm, type Form, PROTOBUF } from "./http/negotiation.ts";
 import { objectReply, type Reply, textReply, warningHeaders } from "./http/reply.ts";
@@ -181,16 +181,16 @@ export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
     }
     return {
       kind: "PartialObjectMetadataList",
-      apiVersion: metaVersion(shaping.form),
+      apiVersion: `meta.k8s.io/${form.version}`,
       metadata: listMetadata(body),
       // An empty list of Go is null.
-      items: items.length === 0 ? null : items.map((item) => metadataOf(item, shaping.form)),
+      items: items.length === 0 ? null : items.map((item) => partialMetadata(item, form.version)),
     };
   }
   if (items !== undefined) {
     throw wrongShape("PartialObjectMetadata", "a list", { body, resource });
   }
-  return metadataOf(body, shaping.form);
+  return partialMetadata(body, form.version);
 }
 
 /** One object of a watch; `undefined` when a list is asked for. Columns are described once, with the first. */
@@ -201,7 +201,7 @@ export function shapeEvent(
   const { form } = shaping;
   if (form.shape === "object") return object;
   if (form.shape === "metadata-list") return undefined;
-  if (form.shape !== "table") return metadataOf(object, form);
+  if (form.shape !== "table") return partialMetadata(object, form.version);
   const table = tableOf(object, [object], shaping);
   return isFirst ? table : { ...table, columnDefinitions: null };
 }
@@ -236,18 +236,6 @@ function tableOf(
 /** Items of a list leave out what the list says; rows of a table do not. */
 function withType(item: JsonObject, resource: ShapedResource): JsonObject {
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), ...item };
-}
-
-function metadataOf(object: JsonObject, form: Form): JsonObject {
-  return {
-    kind: "PartialObjectMetadata",
-    apiVersion: metaVersion(form),
-    metadata: objectAt(object, "metadata") ?? {},
-  };
-}
-
-function metaVersion({ version }: Form): string {
-  return `meta.k8s.io/${version}`;
 }
 
 function isList(body: JsonObject): boolean {

@@ -14,6 +14,7 @@ import { internalError } from "../base/status-error.ts";
 import {
   type Conflict,
   giveWay,
+  type Identity,
   limitUpdaters,
   type Manager,
   type Managers,
@@ -51,14 +52,9 @@ interface Applied {
  * @throws {StatusError} 500 when a custom kind has an entry of a version that it does not know.
  */
 export function recordApply(before: Managers, apply: ApplyRecord): Applied {
-  const { live, config, resource, manager, subresource, now } = apply;
+  const { live, config, resource, now } = apply;
   const managers = readableManagers(before, resource);
-  const self = {
-    name: manager === "" ? "unknown" : manager,
-    operation: "Apply",
-    subresource,
-    apiVersion: apiVersionOf(resource),
-  } as const;
+  const self = identityOf(apply, "Apply");
   const identity = managerIdentity(self);
   const last = managers.get(identity);
   const fields = trackedPart(ownedSet(config, resource.schema), apply);
@@ -115,19 +111,14 @@ interface UpdateRecord extends Writer {
  * is the last time at which it took something. Nobody owns anything when a custom kind has an entry of a version that it does not know.
  */
 export function recordUpdate(managers: Managers, update: UpdateRecord): Managers {
-  const { live, next, resource, manager, subresource, now } = update;
+  const { live, next, resource, now } = update;
   const current = currentManagers(managers, resource);
   if (current.kind === "unknown") return NOBODY;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
   const left = giveWay(current.managers, changes, "");
   const taken = withoutNeverOwned(unionSets(changes.modified, changes.added));
   if (isEmptySet(taken)) return limitUpdaters(left);
-  const self = {
-    name: manager === "" ? "unknown" : manager,
-    operation: "Update",
-    subresource,
-    apiVersion: apiVersionOf(resource),
-  } as const;
+  const self = identityOf(update, "Update");
   const identity = managerIdentity(self);
   const before = left.get(identity);
   const fields = before === undefined ? taken : unionSets(taken, before.fields);
@@ -196,4 +187,12 @@ const NEVER_OWNED = fieldSetOf([
 /** The set without paths that nobody owns. Below `metadata` the rest stays. */
 function withoutNeverOwned(set: FieldSet): FieldSet {
   return differenceSets(set, NEVER_OWNED);
+}
+
+function identityOf(
+  { manager, subresource, resource }: Writer,
+  operation: Identity["operation"],
+): Identity {
+  const name = manager === "" ? "unknown" : manager;
+  return { name, operation, subresource, apiVersion: apiVersionOf(resource) };
 }

@@ -94,10 +94,12 @@ function shownObject(item: JsonObject, { includeObject, version = "v1" }: TableI
     case "Object":
       return item;
     case "Metadata":
-      return {
-        kind: "PartialObjectMetadata",
-        apiVersion: `meta.k8s.io/${version}`,
-        metadata: objectAt(item, "metadata") ?? {},
-      };
+      return partialMetadata(item, version);
   }
+}
+
+/** An object reduced to its metadata. */
+export function partialMetadata(object: JsonObject, version: "v1" | "v1beta1"): JsonObject {
+  const metadata = objectAt(object, "metadata") ?? {};
+  return { kind: "PartialObjectMetadata", apiVersion: `meta.k8s.io/${version}`, metadata };
 }

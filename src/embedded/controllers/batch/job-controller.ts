@@ -158,8 +158,9 @@ function suspend({ job, active }: JobFacts): readonly Write[] {
 function suspension({ job, isSuspended, now }: JobFacts): readonly JsonObject[] {
   const conditions = conditionsOf(job);
   const isKnown = findCondition(conditions, "Suspended") !== undefined;
-  if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended))
+  if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended)) {
     return conditions;
+  }
   return setCondition(conditions, {
     type: "Suspended",
     status: isSuspended ? "True" : "False",

@@ -145,16 +145,14 @@ const IN_BYTES = ["memory", "ephemeral-storage"];
 function containerWarnings(spec: JsonObject, at: string): readonly string[] {
   const ports = new Map<string, readonly string[]>();
   return ["initContainers", "containers"].flatMap((list) =>
-    listAt(spec, list)
-      .filter(isJsonObject)
-      .flatMap((container, index) => {
-        const path = `${at}.${list}[${index}]`;
-        return [
-          ...byteWarnings(container, `${path}.resources`),
-          ...environmentWarnings(container, path),
-          ...portWarnings(container, path, ports),
-        ];
-      }),
+    itemsOf(spec, list).flatMap((container, index) => {
+      const path = `${at}.${list}[${index}]`;
+      return [
+        ...byteWarnings(container, `${path}.resources`),
+        ...environmentWarnings(container, path),
+        ...portWarnings(container, path, ports),
+      ];
+    }),
   );
 }
 

@@ -96,9 +96,8 @@ export function replicationControllerFaults(object: JsonObject): readonly Fault[
     ...negativeFaults(spec, "spec.minReadySeconds"),
     ...(hasSelector ? [] : [required("spec.selector")]),
     ...negativeFaults(spec, "spec.replicas"),
-    ...(template === undefined ? [required(TEMPLATE)] : []),
     ...(template === undefined
-      ? []
+      ? [required(TEMPLATE)]
       : [
           ...(hasSelector ? mismatchFaults({ matchLabels: selector }, template, TEMPLATE) : []),
           ...templateFaults(template, TEMPLATE),

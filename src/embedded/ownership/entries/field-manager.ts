@@ -29,7 +29,7 @@ export type Managers = ReadonlyMap<string, Manager>;
 
 export const NOBODY: Managers = new Map();
 
-type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
+export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
 /**
  * Who an entry is of: a manager that applies is the same in each version. Identities are also what the server sorts by

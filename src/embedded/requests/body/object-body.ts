@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../../core/object/json.ts";
 import { apiVersionOf } from "../../../core/object/object-id.ts";
-import { badRequest, StatusError, unknownFormat } from "../../base/status-error.ts";
+import { badRequest, type StatusError, unknownFormat } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf, type World } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../schema/kubernetes-types.ts";

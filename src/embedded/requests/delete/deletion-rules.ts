@@ -1,5 +1,4 @@
 import {
-  isJsonObject,
   type JsonObject,
   listAt,
   numberAt,
@@ -8,6 +7,7 @@ import {
   textsAt,
 } from "../../../core/object/json.ts";
 import { isTerminating } from "../../../core/object/live-object.ts";
+import { conditionsOf } from "../../base/conditions.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
@@ -96,9 +96,7 @@ function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
     message:
       "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
   };
-  const others = listAt(live, "status", "conditions")
-    .filter(isJsonObject)
-    .filter((each) => each["type"] !== "Terminating");
+  const others = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
   const marked = withMetadata(live, {
     deletionTimestamp: timeText(now),
     finalizers: finalizers.includes(CRD_CLEANUP) ? finalizers : [...finalizers, CRD_CLEANUP],

@@ -1,13 +1,6 @@
-import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  numberAt,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../../core/object/json.ts";
+import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../../core/object/json.ts";
 import { generationOf, idOf, isTerminating } from "../../../core/object/live-object.ts";
+import { conditionsOf } from "../../base/conditions.ts";
 import { badRequest, conflict, internalError, StatusError } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
@@ -55,9 +48,7 @@ function checkFree(pod: JsonObject, { name }: ObjectCall): void {
 }
 
 function bound(pod: JsonObject, { node, now }: { node: string; now: number }): JsonObject {
-  const others = listAt(pod, "status", "conditions")
-    .filter(isJsonObject)
-    .filter((condition) => condition["type"] !== "PodScheduled");
+  const others = conditionsOf(pod).filter((condition) => condition["type"] !== "PodScheduled");
   const scheduled: JsonObject = {
     type: "PodScheduled",
     status: "True",
@@ -152,9 +143,9 @@ function isGuarded(pod: JsonObject, budget: JsonObject): boolean {
 }
 
 function isReady(pod: JsonObject): boolean {
-  return listAt(pod, "status", "conditions")
-    .filter(isJsonObject)
-    .some((each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "True");
+  return conditionsOf(pod).some(
+    (each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "True",
+  );
 }
 
 function tooMany(message: string): StatusError {

@@ -128,9 +128,9 @@ interface Orders extends ItemIdentity {
  * @see https://github.com/kubernetes/design-proposals-archive/blob/main/cli/preserve-order-in-strategic-merge-patch.md
  */
 export function orderItems(merged: readonly Json[], orders: Orders): readonly Json[] {
-  const { mergeKey, patchOrder, serverOrder } = orders;
+  const { mergeKey, patchOrder } = orders;
   const inPatch = new ItemPlaces(patchOrder, mergeKey);
-  const onServer = new ItemPlaces(serverOrder, mergeKey);
+  const onServer = new ItemPlaces(orders.serverOrder, mergeKey);
   const places = merged.map((item) => inPatch.of(item));
   const patchItems = sorted(
     merged.flatMap((item, index) => {

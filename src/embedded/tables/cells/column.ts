@@ -21,8 +21,8 @@ export function column(name: string, cell: Cell, more: Partial<Column> = {}): Co
 }
 
 /** A column that is shown with `-o wide` only. */
-export function wideColumn(name: string, cell: Cell, more: Partial<Column> = {}): Column {
-  return column(name, cell, { priority: 1, ...more });
+export function wideColumn(name: string, cell: Cell): Column {
+  return column(name, cell, { priority: 1 });
 }
 
 /** A column whose cells are whole numbers. */
