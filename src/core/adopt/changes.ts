@@ -46,8 +46,8 @@ export function findChange(
   if (next !== undefined && !isRoomFor(found.value, next)) return "unclear-path";
   const steps = [...at, ...found.steps];
   return found.left.length === 0
-    ? changeThere(found.value, { steps, wish })
-    : changeBelow(found, { steps, wish });
+    ? changeThere(found.value, steps, wish)
+    : changeBelow(found, steps, wish);
 }
 
 /** A key without a value has room for anything. */
@@ -56,12 +56,11 @@ function isRoomFor(container: Json, element: PathElement): boolean {
   return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
 }
 
-interface Place {
-  readonly steps: readonly Step[];
-  readonly wish: Wish;
-}
-
-function changeThere(value: Json, { steps, wish }: Place): TextChange | UnadoptedReason {
+function changeThere(
+  value: Json,
+  steps: readonly Step[],
+  wish: Wish,
+): TextChange | UnadoptedReason {
   const { live, desired, isAddition } = wish;
   if (isJsonEqual(value, live)) return "already";
   if (isAddition || (desired !== undefined && !isSame(value, desired))) return "git-moved";
@@ -84,8 +83,11 @@ function isSame(value: Json, desired: Json): boolean {
   return isJsonEqual(withoutControlKeys(value), withoutControlKeys(desired));
 }
 
-function changeBelow({ value, left }: FollowedPath, place: Place): TextChange | UnadoptedReason {
-  const { steps, wish } = place;
+function changeBelow(
+  { value, left }: FollowedPath,
+  steps: readonly Step[],
+  wish: Wish,
+): TextChange | UnadoptedReason {
   const { live } = wish;
   if (live === undefined) return "not-in-file";
   const [element, ...rest] = left;

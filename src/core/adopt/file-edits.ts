@@ -243,7 +243,7 @@ function makeOneByOne(
     const document = open.documents[index];
     if (document === undefined) return "no-safe-edit";
     const edited = editText(open, document, change);
-    if (edited.kind === "refused") return edited.reason;
+    if (typeof edited === "string") return edited;
     const read = openAgain(edited.text, budget);
     // An alias that has lost its anchor cannot be read.
     if (read === undefined) return hasAnchor(open) ? "shared-anchor" : "no-safe-edit";

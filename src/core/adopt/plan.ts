@@ -37,7 +37,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
       for (const each of ofFile) refused.set(each.drift, refuse(each, first));
       continue;
     }
-    const done = editAsked(file, first, { asked: ofFile, shared: request.budget });
+    const done = editAsked(file, first, ofFile, request.budget);
     if (done.text !== first.text) files.set(file, done.text);
     for (const answer of done.answers) {
       if ("reason" in answer) refused.set(answer.drift, answer);
@@ -106,21 +106,12 @@ function readFile(path: string, text: string | undefined): ReadFile | UnadoptedR
   return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
 }
 
-interface AnsweredFile<D extends AdoptableDrift> {
-  readonly text: string;
-  readonly answers: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[];
-}
-
-interface AskedOfFile<D extends AdoptableDrift> {
-  readonly asked: readonly Asked<D>[];
-  readonly shared: ReadingBudget | undefined;
-}
-
 function editAsked<D extends AdoptableDrift>(
   file: string,
   first: ReadFile,
-  { asked, shared }: AskedOfFile<D>,
-): AnsweredFile<D> {
+  asked: readonly Asked<D>[],
+  shared: ReadingBudget | undefined,
+): { readonly text: string; readonly answers: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
   const byName = groupBy(first.manifests, ({ id }) => nameOf(id));
   const placed = asked.map((each) => ({ each, place: placeOf(each.manifest.id, byName) }));
   const wishes = placed.flatMap(({ each: { wish }, place }) =>

@@ -31,7 +31,7 @@ export interface AgentConfig {
     readonly workDir: string;
     readonly page: Listen;
     readonly probes: Listen;
-    readonly hooks: HooksConfig | undefined;
+    readonly hooks?: HooksConfig | undefined;
     /** Requests to the cluster at the same time. */
     readonly concurrency: number;
   };
@@ -47,8 +47,8 @@ export interface Listen {
 export interface HooksConfig {
   readonly listen: Listen;
   /** One of the two is there. */
-  readonly secretFile: string | undefined;
-  readonly secretEnv: string | undefined;
+  readonly secretFile?: string | undefined;
+  readonly secretEnv?: string | undefined;
 }
 
 export type ExternalHost = RemoteHost;
@@ -56,8 +56,8 @@ export type ExternalHost = RemoteHost;
 export interface ClusterConfig {
   readonly name: string;
   readonly connect: "embedded" | "in-cluster" | "kubeconfig";
-  readonly kubeconfig: string | undefined;
-  readonly context: string | undefined;
+  readonly kubeconfig?: string | undefined;
+  readonly context?: string | undefined;
   readonly embedded: {
     /** A loopback address; port 0 lets the system choose. */
     readonly listen: Listen;
@@ -84,7 +84,7 @@ export interface StackConfig {
   readonly promote?: PromoteConfig | undefined;
   readonly helm: HelmSettings;
   /** `undefined`: nothing is decrypted. */
-  readonly decryption: DecryptionSettings | undefined;
+  readonly decryption?: DecryptionSettings | undefined;
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;
   /** For namespaced objects that name none. */
@@ -199,9 +199,9 @@ export interface WrittenAllowRule extends Omit<AllowRule, "manager" | "integrati
 
 /** A rule of `ignore`; `manager` as in an allow rule. */
 export interface WrittenIgnoreRule extends Pick<IgnoreRule, "kinds" | "names" | "path"> {
-  readonly manager: string | undefined;
+  readonly manager?: string | undefined;
   /** RFC 3339. */
-  readonly until: string | undefined;
+  readonly until?: string | undefined;
 }
 
 export interface SourceConfig extends SourceRef {
@@ -216,10 +216,10 @@ export interface SourceConfig extends SourceRef {
   readonly verify?: { readonly keysFile: string } | undefined;
   /** `.` or a folder in the repository, without slashes at its ends. */
   readonly path: string;
-  readonly username: string | undefined;
-  readonly tokenFile: string | undefined;
-  readonly tokenEnv: string | undefined;
-  readonly caFile: string | undefined;
+  readonly username?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  readonly tokenEnv?: string | undefined;
+  readonly caFile?: string | undefined;
 }
 
 /** `stacks[].substitute` */

@@ -17,6 +17,7 @@ import { type FieldPath, formatPath, type PathElement } from "../ownership/field
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
+import type { Move } from "../ownership/transfer.ts";
 import { attributeValue } from "./attribution.ts";
 import {
   type DriftScene,
@@ -39,12 +40,7 @@ export function findAdded(scene: DriftScene): readonly FoundDrift[] {
   return chooseWholePaths(scene, all).map((path) => describe(scene, path, added));
 }
 
-interface AddedPaths {
-  readonly entry: ManagerEntry;
-  readonly paths: FieldSet;
-}
-
-function addedByEntry(scene: DriftScene): readonly AddedPaths[] {
+function addedByEntry(scene: DriftScene): readonly Move[] {
   const kept = keptByOthers(scene);
   return scene.entries
     .filter((entry) => mayAdd(scene, entry))
@@ -130,7 +126,7 @@ function isAddition(ground: Ground, node: FieldNode, path: FieldPath): boolean {
   if (setsPath(scene.git ?? {}, path) || isKeptByOthers(kept, path, node)) return false;
   if (isLeftAlone(scene, formatPath(path)) || isAllowedOwner(scene, entry, path)) return false;
   const live = resolvePath(scene.input.live, path);
-  return live.kind === "found" && !isDefault(scene, { path, node, value: live.value });
+  return live.kind === "found" && !isDefault(scene, path, node, live.value);
 }
 
 /** Owned by somebody who may, as a field or in parts below it. What is owned in part here lies in nothing atomic. */
@@ -141,18 +137,15 @@ function isKeptByOthers(kept: FieldSet, path: FieldPath, node: FieldNode): boole
 }
 
 /** A clean object has it, too. Of a container that a clean object has, only the contents can be an addition. */
-function isDefault(
-  scene: DriftScene,
-  found: { readonly path: FieldPath; readonly node: FieldNode; readonly value: Json },
-): boolean {
+function isDefault(scene: DriftScene, path: FieldPath, node: FieldNode, value: Json): boolean {
   const { clean } = scene.input;
   if (clean === undefined) return false;
-  const there = resolvePath(clean, found.path);
+  const there = resolvePath(clean, path);
   if (there.kind === "missing") return false;
-  return !isLeaf(found.node) || isJsonEqual(there.value, found.value);
+  return !isLeaf(node) || isJsonEqual(there.value, value);
 }
 
-function describe(scene: DriftScene, path: FieldPath, added: readonly AddedPaths[]): FoundDrift {
+function describe(scene: DriftScene, path: FieldPath, added: readonly Move[]): FoundDrift {
   const parts = added
     .map(({ entry, paths }) => ({ entry, paths: partAt(paths, path) }))
     .filter((part) => !isEmptySet(part.paths));
@@ -192,7 +185,7 @@ function partAt(paths: FieldSet, path: FieldPath): FieldSet {
  * Of another apiVersion than that of our entry only those paths are taken that mean the same there.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
-function movable(scene: DriftScene, part: AddedPaths, path: string): readonly AddedPaths[] {
+function movable(scene: DriftScene, part: Move, path: string): readonly Move[] {
   const { entry } = part;
   const { live, neverTouched, readings = new Map() } = scene.input;
   const isUnlisted = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
@@ -206,19 +199,19 @@ function movable(scene: DriftScene, part: AddedPaths, path: string): readonly Ad
  * The places at which a set of additions is reported: the highest that were added as a whole. Never a list whose items
  * can be named, nor a map that people think of key by key: a second addition must not change what the first is called.
  */
-function chooseWholePaths(scene: DriftScene, added: FieldSet): readonly FieldPath[] {
-  return choose(scene, added, []);
+function chooseWholePaths(
+  scene: DriftScene,
+  added: FieldSet,
+  prefix: FieldPath = [],
+): readonly FieldPath[] {
+  return sortedNodes(added).flatMap((node) => {
+    const path = [...prefix, node.element];
+    return isWhole(scene, node, path) ? [path] : chooseWholePaths(scene, node.children, path);
+  });
 }
 
 /** Maps whose keys are independent of each other, and `metadata`, which is never a thing of its own. */
 const KEY_BY_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
-
-function choose(scene: DriftScene, added: FieldSet, prefix: FieldPath): readonly FieldPath[] {
-  return sortedNodes(added).flatMap((node) => {
-    const path = [...prefix, node.element];
-    return isWhole(scene, node, path) ? [path] : choose(scene, node.children, path);
-  });
-}
 
 function isWhole(scene: DriftScene, node: FieldNode, path: FieldPath): boolean {
   const isAddedItem = node.isMember && node.element.kind === "key";

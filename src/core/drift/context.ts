@@ -68,7 +68,6 @@ export interface FoundDrift {
 export interface DriftScene {
   readonly input: DriftInput;
   readonly entries: readonly ManagerEntry[];
-  readonly isStripped: boolean;
   /** What any manager owns. */
   readonly owned: FieldSet;
   /** Our Apply entry; `undefined` when it is lost or never was. */
@@ -78,11 +77,10 @@ export interface DriftScene {
 }
 
 export function openScene(input: DriftInput): DriftScene {
-  const { entries, isStripped } = readManagerEntries(input.live);
+  const { entries } = readManagerEntries(input.live);
   return {
     input,
     entries,
-    isStripped,
     owned: unionAll(entries.map((entry) => entry.fields)),
     own: entries.find((entry) => standingOf(entry, input.rules) === "own"),
     git: input.intent === "unknown" ? input.pending : input.intent,

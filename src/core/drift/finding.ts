@@ -17,10 +17,6 @@ export interface DriftFinding {
   readonly ignored: readonly Drift[];
   /** Some additions may be defaults: a dry-run create (`clean`) decides. Until then nothing of them is to be moved. */
   readonly needsProbe: boolean;
-  /** Ownership that dates from before us, or was lost, is to be taken over. */
-  readonly isLegacy: boolean;
-  /** The object shows no ownership at all: nothing is attributed. */
-  readonly isStripped: boolean;
 }
 
 /**
@@ -43,8 +39,6 @@ export function findDrift(input: DriftInput): DriftFinding {
     allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift)),
     ignored: findIgnoredDrift(scene).toSorted(compareDrifts),
     needsProbe: input.clean === undefined && input.intent !== "unknown" && mayBeDefaults,
-    isLegacy: faults.some(({ drift }) => drift.class === "legacy"),
-    isStripped: scene.isStripped,
   };
 }
 

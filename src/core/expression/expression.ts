@@ -13,7 +13,8 @@ export type Expression =
   | { readonly kind: "not"; readonly inner: Expression }
   | { readonly kind: "and" | "or"; readonly parts: readonly Expression[] };
 
-export type Comparator = "==" | "!=" | "<" | "<=" | ">" | ">=" | "contains";
+export const COMPARATORS = ["==", "!=", "<", "<=", ">", ">=", "contains"] as const;
+export type Comparator = (typeof COMPARATORS)[number];
 
 export type Operand =
   | { readonly kind: "path"; readonly path: FieldPath }

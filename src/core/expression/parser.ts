@@ -1,5 +1,5 @@
 import {
-  type Comparator,
+  COMPARATORS,
   type Expression,
   type FieldPath,
   type FieldStep,
@@ -13,7 +13,6 @@ import {
   openCursor,
   peek,
   splitExpression,
-  type Token,
   take,
   takeSign,
 } from "./tokens.ts";
@@ -26,16 +25,6 @@ type ParsedText<Value> =
 /** Characters of a condition, and brackets and `!` inside each other, at most. */
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
-
-const COMPARATORS: readonly string[] = [
-  "==",
-  "!=",
-  "<",
-  "<=",
-  ">",
-  ">=",
-  "contains",
-] satisfies Comparator[];
 
 const NEVER: Expression = { kind: "value", operand: { kind: "literal", value: false } };
 
@@ -71,25 +60,18 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
 }
 
 function readEither(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, { sign: "||", kind: "or", next: () => readAll(cursor, depth) });
+  return readSeries(cursor, "or", () => readAll(cursor, depth));
 }
 
 function readAll(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, { sign: "&&", kind: "and", next: () => readOne(cursor, depth) });
+  return readSeries(cursor, "and", () => readOne(cursor, depth));
 }
 
-function readSeries(
-  cursor: Cursor,
-  series: {
-    readonly sign: "&&" | "||";
-    readonly kind: "and" | "or";
-    readonly next: () => Expression;
-  },
-): Expression {
-  const first = series.next();
+function readSeries(cursor: Cursor, kind: "and" | "or", next: () => Expression): Expression {
+  const first = next();
   const parts = [first];
-  while (takeSign(cursor, series.sign)) parts.push(series.next());
-  return parts.length === 1 ? first : { kind: series.kind, parts };
+  while (takeSign(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
+  return parts.length === 1 ? first : { kind, parts };
 }
 
 function readOne(cursor: Cursor, depth: number): Expression {
@@ -165,21 +147,11 @@ function readComparison(cursor: Cursor): Expression {
   const left = readOperand(cursor);
   const next = peek(cursor);
   if (next?.kind === "name" && next.text === "in") return readAlternatives(cursor, left);
-  const operator = takeComparator(cursor);
+  const operator = COMPARATORS.find((each) => next?.kind !== "text" && each === next?.text);
   if (operator === undefined) return { kind: "value", operand: left };
+  take(cursor);
   const right = readOperand(cursor);
   return { kind: "comparison", operator, sides: { left, right } };
-}
-
-function takeComparator(cursor: Cursor): Comparator | undefined {
-  const token = peek(cursor);
-  if (token === undefined || token.kind === "text" || !isComparator(token.text)) return undefined;
-  take(cursor);
-  return token.text;
-}
-
-function isComparator(text: string): text is Comparator {
-  return COMPARATORS.includes(text);
 }
 
 function readOperand(cursor: Cursor): Operand {
@@ -192,18 +164,15 @@ function readOperand(cursor: Cursor): Operand {
       take(cursor);
       return { kind: "literal", value: Number(token.text) };
     case "name":
-      return token.text === "true" || token.text === "false"
-        ? readTruth(cursor, token)
-        : { kind: "path", path: readPath(cursor) };
+      if (token.text !== "true" && token.text !== "false") {
+        return { kind: "path", path: readPath(cursor) };
+      }
+      take(cursor);
+      return { kind: "literal", value: token.text === "true" };
     case "sign":
     case undefined:
       return fail(cursor, "is missing a value", { kind: "literal", value: false });
   }
-}
-
-function readTruth(cursor: Cursor, token: Token): Operand {
-  take(cursor);
-  return { kind: "literal", value: token.text === "true" };
 }
 
 /**

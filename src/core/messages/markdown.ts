@@ -57,6 +57,11 @@ export function markdownCode(text: string): string {
   return codeSpan(text, TEXT_MAX);
 }
 
+/** The same for a name or time that is empty where nobody recorded it. */
+export function codeOrUnknown(text: string): string {
+  return text === "" ? "unknown" : markdownCode(text);
+}
+
 /** The same for a long sentence, outside of tables. */
 export function markdownSentence(text: string): string {
   return codeSpan(text, SENTENCE_MAX, SENTENCE_END);

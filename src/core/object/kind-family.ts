@@ -3,16 +3,9 @@ import { idOf } from "./live-object.ts";
 import { kindKey, parseKind } from "./object-id.ts";
 
 /** The kinds that run pods which a reading can show. */
-export type WorkloadFamily =
-  | "Deployment"
-  | "StatefulSet"
-  | "DaemonSet"
-  | "ReplicaSet"
-  | "Job"
-  | "CronJob"
-  | "Pod";
+type WorkloadFamily = (typeof FAMILIES)[number][1];
 
-const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map([
+const FAMILIES = [
   ["Deployment.apps", "Deployment"],
   ["StatefulSet.apps", "StatefulSet"],
   ["DaemonSet.apps", "DaemonSet"],
@@ -21,7 +14,9 @@ const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map([
   ["Job.batch", "Job"],
   ["CronJob.batch", "CronJob"],
   ["Pod", "Pod"],
-]);
+] as const;
+
+const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 
 /**
  * The workload family of an object, or `undefined` for any other kind. Decided by group and kind: a custom resource

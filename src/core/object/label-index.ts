@@ -1,4 +1,4 @@
-import { groupBy } from "../base/group-by.ts";
+import { addTo } from "../base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -21,17 +21,12 @@ export function indexLabels<Item>(
   items: readonly Item[],
   labelsOf: (item: Item) => JsonObject | undefined,
 ): LabelIndex<Item> {
-  const pairs = items.flatMap((item) =>
-    Object.entries(labelsOf(item) ?? {}).flatMap(([key, value]) =>
-      typeof value === "string" ? [{ pair: pairText(key, value), item }] : [],
-    ),
-  );
-  const byPair = new Map(
-    [...groupBy(pairs, ({ pair }) => pair)].map(([pair, group]) => [
-      pair,
-      group.map(({ item }) => item),
-    ]),
-  );
+  const byPair = new Map<string, Item[]>();
+  for (const item of items) {
+    for (const [key, value] of Object.entries(labelsOf(item) ?? {})) {
+      if (typeof value === "string") addTo(byPair, pairText(key, value), item);
+    }
+  }
   return { items, labelsOf, byPair };
 }
 

@@ -5,6 +5,7 @@ import { countText } from "../base/text.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 import {
   codeOfValue,
+  codeOrUnknown,
   commitText,
   type MarkdownTable,
   markdownCode,
@@ -146,7 +147,7 @@ function editedTable({ adoption, offers }: OfferToRender): MarkdownTable {
         `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
         `in ${markdownCode(`${file}:${line}`)}`,
       ].join("<br>"),
-      drift.manager === "" ? "unknown" : markdownCode(drift.manager),
+      codeOrUnknown(drift.manager),
       offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
     ]),
   );

@@ -145,28 +145,12 @@ function readOffer(text: unknown): readonly Offer[] {
   const { data: each } = writtenOffer.safeParse(text);
   const id = each === undefined ? undefined : parseObjectId(each.id);
   if (each === undefined || id === undefined) return [];
-  const {
-    class: kind,
-    path,
-    manager,
-    state,
-    foundAtMs,
-    pullRequest,
-    isDeclined,
-    withheld,
-    reportedIn,
-  } = each;
-  const [desired, live] = [each.desired, each.live].map(readValue);
+  const { id: _, class: kind, path, manager, withheld, ...others } = each;
+  const { desired: desiredText, live: liveText, ...rest } = others;
+  const [desired, live] = [desiredText, liveText].map(readValue);
   // Else a text that is no JSON would offer to take the value out of Git.
-  if ((live === undefined) !== (each.live === undefined)) return [];
+  if ((live === undefined) !== (liveText === undefined)) return [];
   const drift = { id, class: kind, path, desired, live, manager };
-  const rest = {
-    state,
-    foundAtMs,
-    pullRequest,
-    isDeclined,
-    ...(reportedIn === undefined ? {} : { reportedIn }),
-  };
   if (withheld !== undefined && isReportable(drift)) {
     const bare: OfferedDrift = {
       ...drift,

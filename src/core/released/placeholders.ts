@@ -8,6 +8,7 @@ import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { givesNoData, isPlaceholder, readFillers } from "../ownership/rules/controller-fields.ts";
+import { BUNDLES } from "../ownership/rules/never-touched.ts";
 import type { ReleasedPath } from "./released-path.ts";
 
 export interface FilledObject {
@@ -51,23 +52,6 @@ const ASKING: readonly string[] = [
   "cert-manager.io/inject-ca-from",
   "cert-manager.io/inject-ca-from-secret",
 ];
-
-/** By kind key, where the CA bundle is. */
-const BUNDLES: ReadonlyMap<string, string> = new Map([
-  ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
-  [
-    "CustomResourceDefinition.apiextensions.k8s.io",
-    "/spec/conversion/webhook/clientConfig/caBundle",
-  ],
-  [
-    "MutatingWebhookConfiguration.admissionregistration.k8s.io",
-    "/webhooks/*/clientConfig/caBundle",
-  ],
-  [
-    "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
-    "/webhooks/*/clientConfig/caBundle",
-  ],
-]);
 
 /** What the CA injector sets on an object that asks for it in Git. */
 export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly ReleasedPath[] {

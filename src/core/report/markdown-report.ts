@@ -8,6 +8,7 @@ import { explainUnadopted } from "../messages/adoption.ts";
 import { ALLOW_HINT, explainPace } from "../messages/drift.ts";
 import {
   codeOfValue,
+  codeOrUnknown,
   type MarkdownTable,
   markdownCode,
   markdownRow,
@@ -34,24 +35,18 @@ const BYTES_MAX = 400_000;
  */
 export function renderReportMarkdown(report: DriftReport, picture: string): string {
   const sections = reportSections(report);
-  let rowsMax = ROWS_MAX;
-  let text = renderParts(report, { sections, picture, rowsMax });
-  while (utf8Size(text) > BYTES_MAX && rowsMax > 0) {
-    rowsMax = Math.floor(rowsMax / 2);
-    text = renderParts(report, { sections, picture, rowsMax });
+  for (let rowsMax = ROWS_MAX; ; rowsMax = Math.floor(rowsMax / 2)) {
+    const text = renderParts(report, sections, picture, rowsMax);
+    if (utf8Size(text) <= BYTES_MAX || rowsMax === 0) return text;
   }
-  return text;
 }
 
 function renderParts(
   report: DriftReport,
-  shown: {
-    readonly sections: readonly ReportSection[];
-    readonly picture: string;
-    readonly rowsMax: number;
-  },
+  sections: readonly ReportSection[],
+  picture: string,
+  rowsMax: number,
 ): string {
-  const { picture, rowsMax, sections } = shown;
   const parts = [
     `# Drift of ${report.stack} on ${report.cluster}`,
     summaryOf(report),
@@ -96,14 +91,10 @@ function originText({ entries }: DriftReport): string {
     .toSorted((a, b) => b.length - a.length || (a.manager < b.manager ? -1 : 1));
   const named = ranked
     .slice(0, NAMES_MAX)
-    .map(({ manager, length }) => `${nameOf(manager)} (${length})`);
+    .map(({ manager, length }) => `${codeOrUnknown(manager)} (${length})`);
   const more = ranked.length - named.length;
   const rest = more > 0 ? [`${more} more`] : [];
   return `; on ${countText(objects, "object")}, by ${[...named, ...rest].join(", ")}`;
-}
-
-function nameOf(manager: string): string {
-  return manager === "" ? "unknown" : markdownCode(manager);
 }
 
 /** What was reverted differs no more. A held object is not as Git says, whoever changed it. */
@@ -197,8 +188,11 @@ function driftCells(drift: DriftStatus): readonly string[] {
 }
 
 function placeText({ id, path }: Pick<DriftStatus, "id" | "path">): string {
-  const place = path === "" ? "the whole object" : markdownCode(readablePath(path));
-  return `${markdownCode(id)} ${place}`;
+  return `${markdownCode(id)} ${fieldText(path)}`;
+}
+
+function fieldText(path: string): string {
+  return path === "" ? "the whole object" : markdownCode(readablePath(path));
 }
 
 /** Of an object that is missing the value would be the whole manifest. */
@@ -218,11 +212,10 @@ function whenText(drift: DriftStatus): string {
 function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;
   const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
-  const what = path === "" ? "the whole object" : markdownCode(readablePath(path));
   const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
   const pace = explainPace(left === undefined ? fight : { ...fight, left: markdownCode(left) });
   const hints = (fight.allow ?? []).map((entry) => `; ${ALLOW_HINT}${markdownCode(entry)}`);
-  return `- ${markdownCode(id)}: ${who} changed ${what} ${countText(count, "time")} (${when}); ${pace}${hints.join("")}`;
+  return `- ${markdownCode(id)}: ${who} changed ${fieldText(path)} ${countText(count, "time")} (${when}); ${pace}${hints.join("")}`;
 }
 
 function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {
@@ -285,8 +278,8 @@ function skippedTable(skipped: NonNullable<DriftReport["skipped"]>): MarkdownTab
     markdownRow([
       markdownCode(id),
       markdownCode(label),
-      by === "" ? "unknown" : markdownCode(by),
-      at === "" ? "unknown" : markdownCode(at),
+      codeOrUnknown(by),
+      codeOrUnknown(at),
       until === "" ? "the label is removed" : markdownCode(until),
     ]),
   );

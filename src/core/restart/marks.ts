@@ -2,11 +2,7 @@ import { CONTROL_PREFIXES } from "../base/control-keys.ts";
 import type { Digest } from "../base/digest.ts";
 import { type Json, type JsonObject, objectAt } from "../object/json.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
-import {
-  isOwnEntry,
-  type ManagerEntry,
-  readManagerEntries,
-} from "../ownership/fields/manager-entry.ts";
+import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
@@ -68,16 +64,15 @@ export function readMarks(
   live: JsonObject,
   { names, template }: { readonly names: readonly string[]; readonly template: readonly string[] },
 ): RestartMarks {
-  const owned = readOwned(live, names);
-  const given = owned(contentPlace(template), CONTROL_PREFIXES.content).map(
+  const given = readOwned(live, names, contentPlace(template), CONTROL_PREFIXES.content).map(
     ([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const,
   );
-  const seen = owned(SEEN_PLACE, CONTROL_PREFIXES.seen).map(
+  const seen = readOwned(live, names, SEEN_PLACE, CONTROL_PREFIXES.seen).map(
     ([slot, value]) => [slot, parseMark(textOf(value))] as const,
   );
   return {
     bySlot: new Map([...given, ...seen]),
-    uids: new Set(owned(LABEL_PLACE, CONTROL_PREFIXES.source).map(([uid]) => uid)),
+    uids: new Set(readOwned(live, names, LABEL_PLACE, CONTROL_PREFIXES.source).map(([uid]) => uid)),
   };
 }
 
@@ -85,27 +80,16 @@ export function readMarks(
 function readOwned(
   live: JsonObject,
   names: readonly string[],
-): (place: readonly string[], prefix: string) => readonly (readonly [string, Json])[] {
-  let entries: readonly ManagerEntry[] | undefined;
-  return (place, prefix) => {
-    const found = Object.entries(objectAt(live, ...place) ?? {}).filter(([key]) =>
-      key.startsWith(prefix),
-    );
-    if (found.length === 0) return [];
-    entries ??= readManagerEntries(live).entries;
-    const all = entries;
-    return found
-      .filter(([key]) => isOurs(all, fieldPath([...place, key]), names))
-      .map(([key, value]) => [key.slice(prefix.length), value] as const);
-  };
+  place: readonly string[],
+  prefix: string,
+): readonly (readonly [string, Json])[] {
+  return Object.entries(objectAt(live, ...place) ?? {})
+    .filter(([key]) => key.startsWith(prefix) && isOurs(live, fieldPath([...place, key]), names))
+    .map(([key, value]) => [key.slice(prefix.length), value] as const);
 }
 
-function isOurs(
-  entries: readonly ManagerEntry[],
-  path: FieldPath,
-  names: readonly string[],
-): boolean {
-  const owners = entries.filter(({ fields }) => hasPath(fields, path));
+function isOurs(live: JsonObject, path: FieldPath, names: readonly string[]): boolean {
+  const owners = readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
   return (
     owners.length === 0 || owners.some((owner) => names.some((name) => isOwnEntry(owner, name)))
   );

@@ -4,7 +4,7 @@ import { labelOf } from "../object/live-object.ts";
 import { objectKey } from "../object/object-id.ts";
 import { type RestartRules, restartChoice, templateOf } from "./rules.ts";
 import type { SourceView } from "./source-view.ts";
-import { countLeftOut } from "./sources.ts";
+import { searchSources } from "./sources.ts";
 
 /** Lists that the agent cannot make, sources that it cannot read, and key trouble: whoever counts on restarts has to know. */
 export function describeUnseenSources(sources: SourceView | undefined): readonly Lint[] {
@@ -57,7 +57,7 @@ export function describeLeftOut(
   return manifests.flatMap(({ id, body, place }): readonly Lint[] => {
     const template = templateOf(id, restarts);
     if (template === undefined || restartChoice(body) === "off") return [];
-    const leftOut = countLeftOut(body, template, restarts);
+    const { leftOut } = searchSources(body, template, restarts);
     if (leftOut === 0) return [];
     const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${leftOut} that it references do not restart pods`;
     return [{ where: placeText(place), what }];

@@ -36,19 +36,11 @@ export function findSources(
   template: readonly string[],
   options: FindOptions,
 ): readonly UsedSource[] {
-  return lookThrough(body, template, options).used;
+  return searchSources(body, template, options).used;
 }
 
-/** How many sources a pod template uses beyond those that are looked at. */
-export function countLeftOut(
-  body: JsonObject,
-  template: readonly string[],
-  options: FindOptions,
-): number {
-  return lookThrough(body, template, options).leftOut;
-}
-
-function lookThrough(
+/** The same, and how many sources it uses beyond those that are looked at. */
+export function searchSources(
   body: JsonObject,
   template: readonly string[],
   { imagePullSecrets }: FindOptions,

@@ -56,7 +56,7 @@ function applyPieces(
   return pieces.reduce<OpenText | undefined>((open, piece) => {
     const document = open?.documents[index];
     const edited = open && document && editText(open, document, piece);
-    return edited?.kind === "edited" ? openText(edited.text) : undefined;
+    return typeof edited === "object" ? openText(edited.text) : undefined;
   }, file);
 }
 

@@ -9,17 +9,15 @@ import { type Splice, spliced } from "./text-lines.ts";
 
 type EditRefusal = "merged" | "no-safe-edit" | "not-in-file" | "tagged";
 
-/** The text with a change made, not yet read back; or why it cannot be made. */
-type EditedText =
-  | { readonly kind: "edited"; readonly text: string }
-  | { readonly kind: "refused"; readonly reason: EditRefusal };
-
 /** Makes one change of one document, by replacing the smallest pieces of its text. */
-export function editText(open: OpenText, document: OpenDocument, change: TextChange): EditedText {
+export function editText(
+  open: OpenText,
+  document: OpenDocument,
+  change: TextChange,
+): { readonly text: string } | EditRefusal {
   const splices = findSplices(open, document, change);
-  if (typeof splices === "string") return { kind: "refused", reason: splices };
-  if (splices.length === 0) return { kind: "refused", reason: "no-safe-edit" };
-  return { kind: "edited", text: spliced(open.text, splices) };
+  if (typeof splices === "string") return splices;
+  return splices.length === 0 ? "no-safe-edit" : { text: spliced(open.text, splices) };
 }
 
 /** The pieces of text that one change of one document replaces, or why there are none. */

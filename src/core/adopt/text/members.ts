@@ -49,7 +49,7 @@ export function addMember(
     const start = memberStart(map, map.items.length - 1);
     const put = renderFlowMember(key, value, wish);
     const tall = isTall(open.text, map, start)
-      ? `${renderFlowMember(key, null, wish).slice(0, -"null".length)}${tallValue(value, { map, open, start })}`
+      ? `${renderFlowMember(key, null, wish).slice(0, -"null".length)}${tallValue(value, map, open, start)}`
       : undefined;
     return addInFlow(map, { end, put: tall ?? put, column: tallColumn(open, map, start) }, open);
   }
@@ -70,7 +70,7 @@ export function addItem(
   if (seq.flow === true) {
     const start = itemStart(seq, index - 1);
     const put = isTall(open.text, seq, start)
-      ? tallValue(value, { map: seq, open, start })
+      ? tallValue(value, seq, open, start)
       : renderFlow(value, flowWishOf(open, seq));
     return addInFlow(seq, { end, put, column: tallColumn(open, seq, start) }, open);
   }
@@ -143,15 +143,7 @@ function tallColumn(
   return start !== undefined && isTall(text, node, start) ? columnOf(text, start) : undefined;
 }
 
-function tallValue(
-  value: Json,
-  at: {
-    readonly map: YAMLMap | YAMLSeq;
-    readonly open: OpenText;
-    readonly start: number | undefined;
-  },
-): string {
-  const { map, open, start = 0 } = at;
+function tallValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, start = 0): string {
   const wish = flowWishOf(open, map);
   if (!wish.isJson || !isBlock(value)) return renderFlow(value, wish);
   const column = columnOf(open.text, start);

@@ -1,5 +1,4 @@
 import {
-  type Alias,
   type CST,
   isAlias,
   isMap,
@@ -150,7 +149,7 @@ export type Traced =
   /** The node has no such member or item. */
   | ({ readonly kind: "missing"; readonly depth: number } & Held)
   /** An alias: what is below it is written elsewhere. */
-  | ({ readonly kind: "alias"; readonly alias: Alias; readonly depth: number } & Held)
+  | ({ readonly kind: "alias"; readonly depth: number } & Held)
   /** The map has the member at `depth` only by a merge key. */
   | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & Held);
 
@@ -159,7 +158,7 @@ export function traceNode(root: unknown, steps: readonly Step[]): Traced {
   let held: Held = { node: root, written: undefined, isInFlow: false, parent: undefined };
   for (const [depth, step] of steps.entries()) {
     const { node } = held;
-    if (isAlias(node)) return { kind: "alias", alias: node, depth, ...held };
+    if (isAlias(node)) return { kind: "alias", depth, ...held };
     const next = heldBelow(held, step);
     if (next === undefined) {
       const isMerged = isMap(node) && node.items.some(({ key }) => isMergeKey(key));

@@ -5,7 +5,7 @@ import type { Listen } from "../agent-config.ts";
 import { findStackBranches, isSameRef } from "../values/git.ts";
 import { parseListen } from "../values/network.ts";
 import { CHECK_TEXT } from "../values/text.ts";
-import { type Conflict, conflictAt } from "./issues.ts";
+import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
 import { findHealthFaults, findKindFaults } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
 import { findPullRequestFaults } from "./pull-request-conflicts.ts";
@@ -75,11 +75,7 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
     textAt(stack, "source", "tokenFile") !== undefined &&
     textAt(stack, "source", "tokenEnv") !== undefined
   ) {
-    found.push({
-      path: ["stacks", index, "source", "tokenEnv"],
-      what: `stacks[${index}].source sets both tokenFile and tokenEnv`,
-      expected: "only one of them",
-    });
+    found.push(twoSourcesAt(["stacks", index, "source"], "token"));
   }
   const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? ".");
   const reports = CHECK_TEXT.folder(textAt(stack, "reports", "path") ?? "drift-reports");
@@ -172,15 +168,7 @@ function findHookFaults(config: Json): readonly Conflict[] {
 function findSecretFaults(hooks: Json): readonly Conflict[] {
   const hasFile = valueAt(hooks, "secretFile") !== undefined;
   const hasVariable = valueAt(hooks, "secretEnv") !== undefined;
-  if (hasFile && hasVariable) {
-    return [
-      {
-        path: ["agent", "hooks", "secretEnv"],
-        what: "agent.hooks sets both secretFile and secretEnv",
-        expected: "only one of them",
-      },
-    ];
-  }
+  if (hasFile && hasVariable) return [twoSourcesAt(["agent", "hooks"], "secret")];
   if (hasFile || hasVariable) return [];
   return [
     conflictAt(
@@ -193,7 +181,6 @@ function findSecretFaults(hooks: Json): readonly Conflict[] {
 
 function findPortFaults(config: Json, hooks: Json): readonly Conflict[] {
   const own = parseListen(textAt(hooks, "listen") ?? "0.0.0.0:8082");
-
   // Port 0 is another one each time.
   if (own === undefined || own.port === 0) return [];
   const isWritten = valueAt(hooks, "listen") !== undefined;

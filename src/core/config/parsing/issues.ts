@@ -25,7 +25,7 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
   const path = issue.path.map((step) => (typeof step === "number" ? step : String(step)));
   if (issue.code === "unrecognized_keys") {
     const known = readIssueNote(issue.message)?.split(", ") ?? [];
-    return issue.keys.map((key) => describeUnknownKey({ key, path, known }, yaml));
+    return issue.keys.map((key) => describeUnknownKey(key, path, known, yaml));
   }
   const name = pathText(path);
   if (!yaml.has(path)) {
@@ -54,30 +54,25 @@ function findMeant(
 }
 
 function describeUnknownKey(
-  found: {
-    readonly key: string;
-    readonly path: readonly Step[];
-    readonly known: readonly string[];
-  },
+  key: string,
+  path: readonly Step[],
+  known: readonly string[],
   yaml: LocatedYaml,
 ): Problem {
-  const where = yaml.keyPlace([...found.path, found.key]);
-  const parent = found.path.length === 0 ? "the file" : pathText(found.path);
-  const what = `unknown key ${keyText(found.key)} in ${parent}`;
-  if (SECRET_KEY.test(found.key)) {
-    const keys = found.known.includes("secretFile")
-      ? "secretFile or secretEnv"
-      : "tokenFile or tokenEnv";
+  const where = yaml.keyPlace([...path, key]);
+  const parent = path.length === 0 ? "the file" : pathText(path);
+  const what = `unknown key ${keyText(key)} in ${parent}`;
+  if (SECRET_KEY.test(key)) {
+    const keys = known.includes("secretFile") ? "secretFile or secretEnv" : "tokenFile or tokenEnv";
     return {
       where,
       what,
       expected: `${keys} instead: secrets do not belong in the configuration file`,
     };
   }
-  const suggestion = suggestKey(found.key, found.known);
+  const suggestion = suggestKey(key, known);
   if (suggestion !== undefined) return { where, what, expected: `did you mean "${suggestion}"?` };
-  const expected =
-    found.known.length === 0 ? "the key to be removed" : `one of ${found.known.join(", ")}`;
+  const expected = known.length === 0 ? "the key to be removed" : `one of ${known.join(", ")}`;
   return { where, what, expected };
 }
 
@@ -110,6 +105,12 @@ export interface Conflict {
 /** A conflict whose message begins with the name of the key that it points to. */
 export function conflictAt(path: readonly Step[], what: string, expected: string): Conflict {
   return { path, what: `${pathText(path)} ${what}`, expected };
+}
+
+/** A section names both a file and a variable for its secret. */
+export function twoSourcesAt(path: readonly Step[], name: "token" | "secret"): Conflict {
+  const what = `sets both ${name}File and ${name}Env`;
+  return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
 
 /** `stacks[0].source.url` */

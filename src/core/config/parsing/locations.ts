@@ -1,6 +1,7 @@
 import {
   isAlias,
   isMap,
+  isNode,
   isScalar,
   isSeq,
   Lexer,
@@ -56,8 +57,13 @@ const DEPTH_MAX = 64;
  * Aliases are refused: what a stack does is read in one place.
  */
 export function locateYaml(text: string, file: string): Parsed<LocatedYaml> {
-  const whole = checkWhole(text, file);
-  if (whole !== undefined) return { ok: false, problems: [whole] };
+  function refuseFile(what: string, expected: string): Parsed<never> {
+    return { ok: false, problems: [{ where: `${file}:1:1`, what, expected }] };
+  }
+  if (text.length > SIZE_MAX) return refuseFile("the file is too large", "at most 1 MiB");
+  if (isNestedTooDeep(text, DEPTH_MAX)) {
+    return refuseFile("the file is nested too deeply", `at most ${DEPTH_MAX} levels`);
+  }
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, schema: "core" });
   const walk: Walk = {
@@ -74,29 +80,8 @@ export function locateYaml(text: string, file: string): Parsed<LocatedYaml> {
   if (problems.length > 0) {
     return { ok: false, problems: firstPerLine(problems.toSorted(comparePlaces)) };
   }
-  if (!isJsonObject(json)) {
-    return {
-      ok: false,
-      problems: [
-        { where: walk.at(0), what: "the file contains no keys", expected: "a YAML mapping" },
-      ],
-    };
-  }
+  if (!isJsonObject(json)) return refuseFile("the file contains no keys", "a YAML mapping");
   return { ok: true, value: located(json, walk) };
-}
-
-function checkWhole(text: string, file: string): Problem | undefined {
-  if (text.length > SIZE_MAX) {
-    return { where: `${file}:1:1`, what: "the file is too large", expected: "at most 1 MiB" };
-  }
-  if (isNestedTooDeep(text, DEPTH_MAX)) {
-    return {
-      where: `${file}:1:1`,
-      what: "the file is nested too deeply",
-      expected: `at most ${DEPTH_MAX} levels`,
-    };
-  }
-  return undefined;
 }
 
 function located(json: Json, walk: Walk): LocatedYaml {
@@ -189,9 +174,7 @@ function firstPerLine(problems: readonly Problem[]): readonly Problem[] {
 }
 
 function offsetOf(node: unknown): number | undefined {
-  return isMap(node) || isSeq(node) || isAlias(node) || isScalar(node)
-    ? node.range?.[0]
-    : undefined;
+  return isNode(node) ? node.range?.[0] : undefined;
 }
 
 function pathKey(path: readonly Step[]): string {

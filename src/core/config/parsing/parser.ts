@@ -6,10 +6,8 @@ import type { Lint } from "../../manifest/manifest.ts";
 import type {
   AgentConfig,
   GitHubAppConfig,
-  HooksConfig,
   PullRequestConfig,
   StackConfig,
-  WrittenIgnoreRule,
 } from "../agent-config.ts";
 import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf, fillBranch } from "../values/git.ts";
@@ -47,42 +45,20 @@ export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
 }
 
 function normalise(written: WrittenConfig): AgentConfig {
+  const { listen, podStart } = written.cluster.embedded;
   return {
-    cluster: {
-      name: written.cluster.name,
-      connect: written.cluster.connect,
-      kubeconfig: written.cluster.kubeconfig,
-      context: written.cluster.context,
-      embedded: {
-        listen: written.cluster.embedded.listen,
-        podStartMs: written.cluster.embedded.podStart,
-      },
-    },
-    agent: { ...written.agent, hooks: normaliseHooks(written.agent.hooks) },
+    cluster: { ...written.cluster, embedded: { listen, podStartMs: podStart } },
+    agent: written.agent,
     stacks: written.stacks.map((stack) => normaliseStack(stack, written.cluster.name)),
   };
-}
-
-function normaliseHooks(written: WrittenConfig["agent"]["hooks"]): HooksConfig | undefined {
-  if (written === undefined) return undefined;
-  const { listen, secretFile, secretEnv } = written;
-  return { listen, secretFile, secretEnv };
 }
 
 function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
   const { reports, gates } = written;
   const { allowHosts, credentials, ...source } = written.source;
   return {
-    name: written.name,
-    renamedFrom: written.renamedFrom,
-    source: {
-      ...source,
-      githubApp: normaliseGitHubApp(written),
-      username: source.username,
-      tokenFile: source.tokenFile,
-      tokenEnv: source.tokenEnv,
-      caFile: source.caFile,
-    },
+    ...written,
+    source: { ...source, githubApp: normaliseGitHubApp(written) },
     helm: {
       ...written.helm,
       releaseName: written.helm.releaseName ?? written.name,
@@ -90,27 +66,16 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
         ? { needsReleaseName: true }
         : {}),
     },
-    decryption: written.decryption,
     remotes: { allowHosts, credentials },
-    namespace: written.namespace,
-    substitute: written.substitute,
-    dependsOn: written.dependsOn,
     promote: written.promote && {
       branch: written.promote.branch,
       afterMs: written.promote.after,
       head: written.promote.pullRequest ? `lockstep/${cluster}/${written.name}.promote` : undefined,
     },
-    schedule: written.schedule,
-    mode: written.mode,
-    modes: written.modes,
     serviceAccount: written.serviceAccount && {
       namespace: written.namespace,
       ...written.serviceAccount,
     },
-    allow: written.allow,
-    allowSkip: written.allowSkip,
-    skipLabels: written.skipLabels,
-    apply: written.apply,
     gates: { progressDeadlineMs: gates.progressDeadline, unknownVersion: gates.unknownVersion },
     associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
     health: written.health.map((entry) => ({
@@ -135,9 +100,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       autoscalers: written.ownership.autoscalers,
       ...(written.ownership.strict && { isStrict: true }),
     },
-    ignore: written.ignore.map(normaliseIgnore),
     previews: normalisePreviews(written, cluster),
-    notifications: written.notifications,
     fights: normaliseFights(written.fights),
     secrets: normaliseSecrets(written.secrets),
     reports: {
@@ -172,14 +135,6 @@ function normaliseSecrets(written: WrittenStack["secrets"]): StackConfig["secret
 
 function normaliseFights({ budget, window, onBudget }: WrittenStack["fights"]): FightRules {
   return { budget, windowMs: window, onBudget };
-}
-
-function normaliseIgnore({
-  manager,
-  until,
-  ...rule
-}: WrittenStack["ignore"][number]): WrittenIgnoreRule {
-  return { ...rule, manager, until };
 }
 
 /** A configuration file that cannot be had. @param what why, as a sentence about it. */

@@ -2,7 +2,7 @@ import { type Json, objectAt, type Step, textAt, valueAt } from "../../object/js
 import { isRemoteUrl, isSshUrl } from "../../source/address.ts";
 import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { findStackBranches, isSameRef, type StackBranches } from "../values/git.ts";
-import { type Conflict, conflictAt } from "./issues.ts";
+import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
 
 /** Finds what contradicts each other in `reports.pullRequest`, in its stack and among the stacks. */
 export function findPullRequestFaults(config: Json, stacks: readonly Json[]): readonly Conflict[] {
@@ -132,15 +132,7 @@ function findTokenFaults(stack: Json, index: number): readonly Conflict[] {
   const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
-  if (hasFile && hasVariable) {
-    return [
-      {
-        path: [...pathOf(index), "tokenEnv"],
-        what: `${nameOf(index)} sets both tokenFile and tokenEnv`,
-        expected: "only one of them",
-      },
-    ];
-  }
+  if (hasFile && hasVariable) return [twoSourcesAt(pathOf(index), "token")];
   if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
   const isSameServer =
     textAt(section, "api") === undefined ||

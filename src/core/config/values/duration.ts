@@ -1,12 +1,7 @@
 import { invariant } from "../../base/invariant.ts";
 import { type Checked, invalid } from "./checked.ts";
 
-const UNITS: readonly { readonly name: string; readonly ms: number }[] = [
-  { name: "h", ms: 3_600_000 },
-  { name: "m", ms: 60_000 },
-  { name: "s", ms: 1000 },
-  { name: "ms", ms: 1 },
-];
+const UNITS_MS = [3_600_000, 60_000, 1000, 1];
 
 /**
  * Reads `10m`, `30s`, `168h`, `1h30m`: whole numbers with the units `h`, `m`, `s`, `ms`, each at most once and in this
@@ -19,8 +14,8 @@ export function parseDuration(text: string): number | undefined {
     text,
   );
   if (found === null || text === "") return undefined;
-  const totalMs = UNITS.reduce(
-    (sum, unit, index) => sum + Number(found[index + 1] ?? 0) * unit.ms,
+  const totalMs = UNITS_MS.reduce(
+    (sum, unitMs, index) => sum + Number(found[index + 1] ?? 0) * unitMs,
     0,
   );
   return totalMs < 2 ** 31 ? totalMs : undefined;

@@ -114,26 +114,13 @@ function checkParts(text: string, found: RegExpExecArray): Checked<string> {
       "a URL without credentials; use username with tokenFile or tokenEnv instead",
     );
   }
-  switch (scheme.toLowerCase()) {
-    case "https":
-    case "http":
-      return checkHttp({ text, authority, rest, isPlain: scheme.toLowerCase() === "http" });
-    default:
-      return complain("has an unknown scheme");
-  }
-}
-
-function checkHttp(url: {
-  readonly text: string;
-  readonly authority: string;
-  readonly rest: string;
-  readonly isPlain: boolean;
-}): Checked<string> {
-  if (!HOST.test(url.authority)) return complain("has no valid host");
-  if (/[?#]/.test(url.rest)) return complain("has a query or a fragment");
-  const host = url.authority.replace(/:\d{1,5}$/, "");
-  if (url.isPlain && !isLoopback(host)) return complain("does not use HTTPS");
-  return { ok: true, value: url.text };
+  const protocol = scheme.toLowerCase();
+  if (protocol !== "https" && protocol !== "http") return complain("has an unknown scheme");
+  if (!HOST.test(authority)) return complain("has no valid host");
+  if (/[?#]/.test(rest)) return complain("has a query or a fragment");
+  const host = authority.replace(/:\d{1,5}$/, "");
+  if (protocol === "http" && !isLoopback(host)) return complain("does not use HTTPS");
+  return { ok: true, value: text };
 }
 
 function complain(what: string): Checked<string> {

@@ -35,46 +35,37 @@ export function checkSchedule(text: string): Checked<string> {
     return invalid("is not a valid cron expression", EXPECTED);
   }
   const fields = FIELDS.slice(FIELDS.length - written.length);
-  const wrong = fields.find((field, index) => !isField(written[index] ?? "", field));
-  if (wrong === undefined) {
-    const [days = [], months = []] = FIELDS.slice(3, 5).map((field, index) =>
-      valuesOf(written.at(index - 3) ?? "", field),
-    );
-    if (months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))) {
-      return { ok: true, value: written.join(" ") };
-    }
-    return invalid("never runs", "a day that exists in one of its months");
+  const values = fields.map((field, index) => valuesOf(written[index] ?? "", field));
+  const wrong = fields.find((_, index) => values[index] === undefined);
+  if (wrong !== undefined) {
+    return invalid(`has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`, EXPECTED);
   }
-  return invalid(`has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`, EXPECTED);
+  const [days = [], months = []] = values.slice(-3);
+  return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))
+    ? { ok: true, value: written.join(" ") }
+    : invalid("never runs", "a day that exists in one of its months");
 }
 
-/** The values of a valid field. */
-function valuesOf(text: string, field: Field): readonly number[] {
-  return text.split(",").flatMap((item) => {
-    const [range = "", step = "1"] = item.split("/");
-    const [from = 0, to = from] =
-      range === "*" ? [field.min, field.max] : range.split("-").map((end) => numberOf(end, field));
-    const length = Math.floor((to - from) / Number(step)) + 1;
-    return Array.from({ length }, (_, index) => from + index * Number(step));
-  });
+/** The values of a field; `undefined` if it is not valid. */
+function valuesOf(text: string, field: Field): readonly number[] | undefined {
+  const items = text.split(",").map((item) => valuesOfItem(item, field));
+  return items.every((each) => each !== undefined) ? items.flat() : undefined;
 }
 
-function isField(text: string, field: Field): boolean {
-  return text.split(",").every((item) => isItem(item, field));
-}
-
-function isItem(item: string, field: Field): boolean {
+function valuesOfItem(item: string, field: Field): readonly number[] | undefined {
   const [range = "", step, ...more] = item.split("/");
-  if (more.length > 0 || (step !== undefined && !/^[1-9]\d?$/.test(step))) return false;
-  if (range === "*") return true;
+  if (more.length > 0 || (step !== undefined && !/^[1-9]\d?$/.test(step))) return undefined;
+  const ends =
+    range === "*" ? [field.min, field.max] : range.split("-").map((end) => numberOf(end, field));
   // A step needs a range to step through: node-cron refuses `5/10`.
-  if (!range.includes("-")) return step === undefined && numberOf(range, field) !== undefined;
-  return isRange(range, field);
-}
-
-function isRange(range: string, field: Field): boolean {
-  const [from, to, ...more] = range.split("-").map((end) => numberOf(end, field));
-  return more.length === 0 && from !== undefined && to !== undefined && from <= to;
+  if (ends.length > 2 || (ends.length === 1 && step !== undefined)) return undefined;
+  const [from, to] = [ends[0], ends.at(-1)];
+  if (from === undefined || to === undefined || from > to) return undefined;
+  const stride = Number(step ?? 1);
+  return Array.from(
+    { length: Math.floor((to - from) / stride) + 1 },
+    (_, index) => from + index * stride,
+  );
 }
 
 function numberOf(text: string, field: Field): number | undefined {

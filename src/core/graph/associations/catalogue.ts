@@ -2,14 +2,17 @@ import { groupBy } from "../../base/group-by.ts";
 import { memoize } from "../../base/memoize.ts";
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
 import { kindPatternsOf } from "../../catalogue/schema/entries.ts";
-import { type AssociationEntry, type ReferenceEntry } from "../../catalogue/schema/integration.ts";
+import type { AssociationEntry, ReferenceEntry } from "../../catalogue/schema/integration.ts";
 import { parseKind } from "../../object/object-id.ts";
+import type { Edge } from "../model/edge.ts";
 
 /** How a field is read. `source` is a field pattern of `secrets.references`. */
 export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 
 /** A field that refers to another object, from the catalogue or the configuration. */
-export interface Association extends Pick<ReferenceEntry, "namespace" | "annotation"> {
+export interface Association
+  extends Pick<ReferenceEntry, "namespace" | "annotation">,
+    Pick<Edge, "compare" | "informational" | "unknownVersion" | "trust"> {
   /** Kind key or pattern of the dependent: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
   /** Path of the reference with `[]` after lists: `spec.remoteClusters[].elasticsearchRef`. */
@@ -18,10 +21,6 @@ export interface Association extends Pick<ReferenceEntry, "namespace" | "annotat
   readonly target: string;
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or a semver range. */
   readonly gate: string;
-  readonly compare: "full" | "minor";
-  readonly informational: boolean;
-  readonly unknownVersion: "hold" | "allow";
-  readonly trust: "status" | "pods";
   readonly enabled: boolean;
   /** Orders only objects of the same stack, and never rejects an object. */
   readonly optional?: boolean | undefined;

@@ -79,13 +79,9 @@ function fieldsOf(value: JsonObject): Fields {
 }
 
 function findWrongTypes({ path, value }: FieldValue): readonly Fault[] {
-  return FIELDS.flatMap((field) => {
-    const inner = valueAt(value, field);
-    const isFine = inner === undefined || inner === null || typeof inner === "string";
-    return isFine
-      ? []
-      : [{ path: `${path}.${field}`, what: "is not a string", expected: "a string" }];
-  });
+  return FIELDS.filter((field) => typeof (valueAt(value, field) ?? "") !== "string").map(
+    (field) => ({ path: `${path}.${field}`, what: "is not a string", expected: "a string" }),
+  );
 }
 
 function findUnknownFields(
@@ -93,17 +89,14 @@ function findUnknownFields(
   reference: Fields,
   selector: Selector,
 ): readonly Fault[] {
-  return FIELDS.slice(FIELD_COUNT[selector]).flatMap((field) =>
-    reference[field] === ""
-      ? []
-      : [
-          {
-            path: `${path}.${field}`,
-            what: "is not a field of this reference",
-            expected: `one of ${FIELDS.slice(0, FIELD_COUNT[selector]).join(", ")}`,
-          },
-        ],
-  );
+  const expected = `one of ${FIELDS.slice(0, FIELD_COUNT[selector]).join(", ")}`;
+  return FIELDS.slice(FIELD_COUNT[selector])
+    .filter((field) => reference[field] !== "")
+    .map((field) => ({
+      path: `${path}.${field}`,
+      what: "is not a field of this reference",
+      expected,
+    }));
 }
 
 interface Contradiction {

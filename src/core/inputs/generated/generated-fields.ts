@@ -144,21 +144,22 @@ export function findLiveField(
   { body, live }: GeneratedObject,
   field: GeneratedField,
 ): Json | undefined {
-  return live.map((object) => follow(body, object, field)).find((value) => value !== undefined);
+  return live
+    .map((object) => follow(body, object, field.path))
+    .find((value) => value !== undefined);
 }
 
 /** Items of a list may have moved: they are found by their name, and arguments by the flag before the value. */
 function follow(
   body: Json | undefined,
   live: Json | undefined,
-  field: GeneratedField,
+  [step, ...path]: readonly Step[],
 ): Json | undefined {
-  const [step, ...path] = field.path;
   if (step === undefined) return live;
   // An item whose name is itself generated can be found only by its position.
   const isMovable = typeof step === "number" && path[0] !== "name";
   const place = isMovable ? findItem(listAt(body), listAt(live), step) : step;
-  return follow(valueAt(body, step), valueAt(live, place), { ...field, path });
+  return follow(valueAt(body, step), valueAt(live, place), path);
 }
 
 function findItem(rendered: readonly Json[], live: readonly Json[], index: number): number {

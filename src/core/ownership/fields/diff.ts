@@ -1,12 +1,5 @@
 import { compareText } from "../../base/text.ts";
-import {
-  isJsonEqual,
-  isJsonList,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  valueAt,
-} from "../../object/json.ts";
+import { isJsonEqual, isJsonList, isJsonObject, type Json, valueAt } from "../../object/json.ts";
 import type { MergeShape } from "./merge-shape.ts";
 import { elementText, type FieldPath, type PathElement } from "./path.ts";
 import { defaultOfKey } from "./resolution.ts";
@@ -40,30 +33,17 @@ function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[
   const whole: readonly Difference[] = [{ ...pair, kind: "value" }];
   if (shape?.isAtomic === true) return whole;
   if (isJsonObject(before) && isJsonObject(after)) {
-    return diffObjects(pair.path, { before, after }, shape);
+    const names = new Set([...Object.keys(before), ...Object.keys(after)]);
+    return [...names].toSorted(compareText).flatMap((name) => {
+      const path: FieldPath = [...pair.path, { kind: "field", name }];
+      const member = { path, before: valueAt(before, name), after: valueAt(after, name) };
+      return diffAt(member, shape?.fields.get(name));
+    });
   }
   if (isJsonList(before) && isJsonList(after) && shape !== undefined) {
     return diffLists(pair.path, { before, after }, shape) ?? whole;
   }
   return whole;
-}
-
-function diffObjects(
-  path: FieldPath,
-  { before, after }: { readonly before: JsonObject; readonly after: JsonObject },
-  shape: MergeShape | undefined,
-): readonly Difference[] {
-  const names = new Set([...Object.keys(before), ...Object.keys(after)]);
-  return [...names].toSorted(compareText).flatMap((name) =>
-    diffAt(
-      {
-        path: [...path, { kind: "field", name }],
-        before: valueAt(before, name),
-        after: valueAt(after, name),
-      },
-      shape?.fields.get(name),
-    ),
-  );
 }
 
 /** `undefined` when the items cannot be told apart. */

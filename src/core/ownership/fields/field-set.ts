@@ -20,13 +20,12 @@ export interface FieldSet {
 
 export const EMPTY_SET: FieldSet = { nodes: new Map() };
 
-/** The set that holds exactly these paths. The empty path (the root) is not a member of any set. */
-export function fieldSetOf(paths: readonly FieldPath[]): FieldSet {
-  return fieldSetBelow(paths, 0);
-}
-
-/** @param depth Elements of the paths, which are all alike so far, that stand above the set. */
-function fieldSetBelow(paths: readonly FieldPath[], depth: number): FieldSet {
+/**
+ * The set that holds exactly these paths. The empty path (the root) is not a member of any set.
+ *
+ * @param depth Elements of the paths, which are all alike so far, that stand above the set.
+ */
+export function fieldSetOf(paths: readonly FieldPath[], depth = 0): FieldSet {
   const longer = paths.filter((path) => path.length > depth);
   if (longer.length === 0) return EMPTY_SET;
   const groups = groupBy(longer, (path) => elementTextAt(path, depth));
@@ -35,7 +34,7 @@ function fieldSetBelow(paths: readonly FieldPath[], depth: number): FieldSet {
     const element = group[0]?.[depth];
     if (element === undefined) continue;
     const isMember = group.some((path) => path.length === depth + 1);
-    nodes.set(text, { element, isMember, children: fieldSetBelow(group, depth + 1) });
+    nodes.set(text, { element, isMember, children: fieldSetOf(group, depth + 1) });
   }
   return { nodes };
 }
@@ -138,22 +137,15 @@ export function sortedNodes(set: FieldSet): readonly FieldNode[] {
 /** The members for which `keep` says yes. */
 export function filterSet(
   set: FieldSet,
-  keep: (path: FieldPath, node: FieldNode) => boolean,
-): FieldSet {
-  return filterBelow(set, [], keep);
-}
-
-function filterBelow(
-  set: FieldSet,
-  prefix: FieldPath,
-  keep: (path: FieldPath, node: FieldNode) => boolean,
+  keep: (path: FieldPath) => boolean,
+  prefix: FieldPath = [],
 ): FieldSet {
   return combine(set, (node) => {
     const path = [...prefix, node.element];
     return {
       element: node.element,
-      isMember: node.isMember && keep(path, node),
-      children: filterBelow(node.children, path, keep),
+      isMember: node.isMember && keep(path),
+      children: filterSet(node.children, keep, path),
     };
   });
 }
@@ -201,10 +193,7 @@ function combine(
  *   stand without parts in one set: that is a map that was left when its last own key went.
  */
 export function ownsPath(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
-  return nodeAt(set, path) !== undefined || isWithinAtomic(set, path, all);
-}
-
-function isWithinAtomic(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
+  if (nodeAt(set, path) !== undefined) return true;
   return path.some((_, index) => {
     const place = path.slice(0, index);
     const above = nodeAt(set, place);

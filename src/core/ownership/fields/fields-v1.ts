@@ -22,11 +22,7 @@ type ParsedFieldSet =
  * malformed, or that holds a number which JavaScript cannot keep, makes the whole set unreadable.
  * @see https://pkg.go.dev/sigs.k8s.io/structured-merge-diff/v6/fieldpath
  */
-export function parseFieldSet(json: Json): ParsedFieldSet {
-  return parseLevel(json, DEPTH_MAX);
-}
-
-function parseLevel(json: Json, depthLeft: number): ParsedFieldSet {
+export function parseFieldSet(json: Json, depthLeft = DEPTH_MAX): ParsedFieldSet {
   if (!isJsonObject(json)) return { ok: false, what: "a field set is not an object" };
   if (depthLeft === 0) return { ok: false, what: `nested deeper than ${DEPTH_MAX}` };
   const members = Object.entries(json);
@@ -43,7 +39,7 @@ function parseMembers(
     const read = text === "." ? SKIPPED : parseElement(text);
     if (read.kind === "malformed") return { ok: false, what: read.what };
     if (read.kind === "unknown") continue;
-    const children = parseLevel(below, depthLeft - 1);
+    const children = parseFieldSet(below, depthLeft - 1);
     if (!children.ok) return children;
     // As the server reads it: a node with nothing known below it is a leaf.
     const isMember = isEmptySet(children.value) || hasDot(below);

@@ -16,11 +16,6 @@ export interface MergeShape {
   readonly item: MergeShape | undefined;
 }
 
-/** Reads the shape of an object from the sets of all its managers. */
-export function shapeOf(sets: readonly FieldSet[]): MergeShape {
-  return shapeAt(sets, false);
-}
-
 /** The shape of a place below, `undefined` when no manager shows it. */
 export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | undefined {
   let here: MergeShape | undefined = shape;
@@ -30,7 +25,8 @@ export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | und
   return here;
 }
 
-function shapeAt(sets: readonly FieldSet[], isAtomic: boolean): MergeShape {
+/** Reads the shape of an object from the sets of all its managers. */
+export function shapeOf(sets: readonly FieldSet[]): MergeShape {
   const fields = new Map<string, FieldNode[]>();
   const items: FieldNode[] = [];
   let keyNames: readonly string[] | undefined;
@@ -44,7 +40,7 @@ function shapeAt(sets: readonly FieldSet[], isAtomic: boolean): MergeShape {
     if (node.element.kind === "value") isSetList = true;
   }
   return {
-    isAtomic,
+    isAtomic: false,
     keyNames,
     isSetList,
     fields: new Map([...fields].map(([name, nodes]) => [name, shapeOfNodes(nodes)])),
@@ -57,13 +53,8 @@ function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
 }
 
 /** Most places are leaves. */
-const LEAF: MergeShape = shapeAt([], true);
+const LEAF: MergeShape = { ...shapeOf([]), isAtomic: true };
 
 function shapeOfNodes(nodes: readonly FieldNode[]): MergeShape {
-  return nodes.every(isLeaf)
-    ? LEAF
-    : shapeAt(
-        nodes.map((node) => node.children),
-        false,
-      );
+  return nodes.every(isLeaf) ? LEAF : shapeOf(nodes.map((node) => node.children));
 }

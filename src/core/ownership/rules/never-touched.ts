@@ -32,10 +32,27 @@ function rootOf(path: string): string {
 }
 
 interface NeverTouched {
-  /** Kind keys; `undefined`: every kind. */
-  readonly kinds: readonly string[] | undefined;
+  /** Kind keys; without them, every kind. */
+  readonly kinds?: readonly string[];
   readonly paths: readonly string[];
 }
+
+/** By kind key, where the CA bundle is. */
+export const BUNDLES: ReadonlyMap<string, string> = new Map([
+  ["APIService.apiregistration.k8s.io", "/spec/caBundle"],
+  [
+    "CustomResourceDefinition.apiextensions.k8s.io",
+    "/spec/conversion/webhook/clientConfig/caBundle",
+  ],
+  [
+    "MutatingWebhookConfiguration.admissionregistration.k8s.io",
+    "/webhooks/*/clientConfig/caBundle",
+  ],
+  [
+    "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
+    "/webhooks/*/clientConfig/caBundle",
+  ],
+]);
 
 /** Where a pod template stands: in workloads, and in a CronJob. */
 const TEMPLATES = ["/spec/template", "/spec/jobTemplate/spec/template"];
@@ -55,7 +72,6 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   // What no entry tracks, unless somebody forges one: it makes the object what it is.
   // https://github.com/kubernetes/apimachinery/blob/master/pkg/util/managedfields/internal/stripmeta.go
   {
-    kinds: undefined,
     paths: [
       "/apiVersion",
       "/kind",
@@ -74,7 +90,6 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   },
   // Set by the server, or through a subresource.
   {
-    kinds: undefined,
     paths: [
       "/status",
       "/metadata/generateName",
@@ -87,28 +102,20 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   // service.k8s.aws/resources), KEDA a ScaledObject (finalizer.keda.sh).
   // https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
   // https://github.com/kubernetes/enhancements/tree/master/keps/sig-network/980-load-balancer-finalizers
-  { kinds: undefined, paths: ["/metadata/finalizers", "/metadata/ownerReferences"] },
+  { paths: ["/metadata/finalizers", "/metadata/ownerReferences"] },
   // What people and we ourselves write on live objects to steer Lockstep.
   {
-    kinds: undefined,
     paths: Object.values(CONTROL_KEYS).flatMap((key) => [
       `/metadata/labels/${escapePathComponent(key)}`,
       `/metadata/annotations/${escapePathComponent(key)}`,
     ]),
   },
   // What a workload that was let go was given for its Secrets and ConfigMaps: taking it back would roll its pods.
-  {
-    kinds: undefined,
-    paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`),
-  },
+  { paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`) },
   // `kubectl rollout restart`: taking it back in the middle repeats the rollout (k9s#3285).
-  {
-    kinds: undefined,
-    paths: inTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt"),
-  },
+  { paths: inTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt") },
   // The rollout history of the Deployment controller, and the DaemonSet's old template generation.
   {
-    kinds: undefined,
     paths: [
       "/metadata/annotations/deployment.kubernetes.io~1*",
       "/metadata/annotations/deprecated.daemonset.template.generation",
@@ -116,7 +123,6 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   },
   // Reloader's marks: without them every pod restarts. https://github.com/stakater/Reloader
   {
-    kinds: undefined,
     paths: [
       "/metadata/annotations/reloader.stakater.com~1last-reloaded-from",
       ...inTemplates("/metadata/annotations/reloader.stakater.com~1*"),
@@ -124,10 +130,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
     ],
   },
   // And that of Wave. https://github.com/wave-k8s/wave
-  {
-    kinds: undefined,
-    paths: inTemplates("/metadata/annotations/wave.pusher.com~1config-hash"),
-  },
+  { paths: inTemplates("/metadata/annotations/wave.pusher.com~1config-hash") },
   // Allocated once and immutable, or of other Services. https://kubernetes.io/docs/concepts/services-networking/service/
   {
     kinds: ["Service"],
@@ -214,18 +217,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   // Injected by cert-manager, service meshes and others; without it the webhook or API stops answering. Under whatever name:
   // a path is harder to forge than a manager.
   // https://cert-manager.io/docs/concepts/ca-injector/
-  {
-    kinds: [
-      "MutatingWebhookConfiguration.admissionregistration.k8s.io",
-      "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
-    ],
-    paths: ["/webhooks/*/clientConfig/caBundle"],
-  },
-  {
-    kinds: ["CustomResourceDefinition.apiextensions.k8s.io"],
-    paths: ["/spec/conversion/webhook/clientConfig/caBundle"],
-  },
-  { kinds: ["APIService.apiregistration.k8s.io"], paths: ["/spec/caBundle"] },
+  ...[...BUNDLES].map(([kind, path]) => ({ kinds: [kind], paths: [path] })),
 ];
 
 function inTemplates(path: string): readonly string[] {

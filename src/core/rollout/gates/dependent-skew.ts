@@ -32,46 +32,39 @@ export function checkDependent(
   const text = declaredVersion(write.body, paths);
   const written = parseVersion(text);
   const ceil = ceilOf(party, options(paths));
-  if (ceil.kind === "lowest" || !mayLower(write, { edge, paths, written })) return OPEN;
+  if (ceil.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
   if (party.sighting === "unreadable") {
-    return gateOfVerdict(edge, party, {
-      verdict: assessPresence(party),
-      want: text ?? "a version",
-    });
+    return gateOfVerdict(edge, party, assessPresence(party), text ?? "a version");
   }
   const known = highestOf(knownVersions(party, options(paths)));
   return written === undefined
-    ? unknownTargetGate(end, { text, known })
-    : checkLowering({ write, end, written }, { ceil, known, paths });
+    ? unknownTargetGate(end, text, known)
+    : checkLowering({ write, end, paths, written }, ceil, known);
 }
 
-function checkLowering(
-  lowering: { readonly write: LoweringWrite; readonly end: EdgeEnd; readonly written: Version },
-  seen: {
-    readonly ceil: Bound;
-    readonly known: Version | undefined;
-    readonly paths: VersionPaths;
-  },
-): GateFinding {
-  const { write, end, written } = lowering;
+interface Downward {
+  readonly write: LoweringWrite;
+  readonly end: EdgeEnd;
+  readonly paths: VersionPaths;
+  readonly written: Version;
+}
+
+function checkLowering(downward: Downward, ceil: Bound, known: Version | undefined): GateFinding {
+  const { end, paths, written } = downward;
   const { edge, party } = end;
   const want = written.text;
-  if (isNeverSatisfiable(write, end, { written, paths: seen.paths })) {
-    const have = wantedVersion(party, seen.paths) ?? "";
+  if (isNeverSatisfiable(downward)) {
+    const have = wantedVersion(party, paths) ?? "";
     return shutGate(edge, party, { reason: "VersionUnsatisfiable", want, have });
   }
-  if (seen.known !== undefined && compareVersions(seen.known, written, edge.compare) > 0) {
-    return shutGate(edge, party, { reason: "VersionAhead", want, have: seen.known.text });
+  if (known !== undefined && compareVersions(known, written, edge.compare) > 0) {
+    return shutGate(edge, party, { reason: "VersionAhead", want, have: known.text });
   }
-  const ceil = checkCeil(end, {
-    ceil: seen.ceil,
-    want,
-    declares: declaresVersion(end, seen.paths),
-  });
-  if (ceil !== OPEN || seen.known === undefined || !mayExceed(seen.known, written, edge.compare)) {
-    return ceil;
+  const finding = checkCeil(downward, ceil);
+  if (finding !== OPEN || known === undefined || !mayExceed(known, written, edge.compare)) {
+    return finding;
   }
-  return unknownVersionGate(edge, party, { want, detail: explainBareMajor(seen.known, written) });
+  return unknownVersionGate(edge, party, want, explainBareMajor(known, written));
 }
 
 /** Whether a write may give the object a lower version than it runs somewhere, or takes its version away. */
@@ -90,7 +83,7 @@ export function mayBeLower(
 export function lowersFloor(write: LoweringWrite, paths: VersionPaths): boolean {
   const written = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
-    mayLower(write, { edge: { compare: "full", trust }, paths, written }),
+    mayLower(write, { compare: "full", trust }, written, paths),
   );
 }
 
@@ -102,41 +95,37 @@ function options(paths: VersionPaths): VersionOptions {
 /** Where the lowest version is not known for sure, a write below anything that is known may lower it. */
 function mayLower(
   write: LoweringWrite,
-  to: {
-    readonly edge: Pick<EdgeEnd["edge"], "compare" | "trust">;
-    readonly paths: VersionPaths;
-    readonly written: Version | undefined;
-  },
+  edge: Pick<EdgeEnd["edge"], "compare" | "trust">,
+  written: Version | undefined,
+  paths: VersionPaths,
 ): boolean {
   if (write.self.reading === undefined && write.self.change !== "sent") return false;
-  const known = lowestOf(knownVersions(write.self, { paths: to.paths, trust: to.edge.trust }));
-  if (to.written === undefined) return known !== undefined;
+  const known = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
+  if (written === undefined) return known !== undefined;
   if (known === undefined || write.isMadeAnew === true) return true;
-  return mayExceed(known, to.written, to.edge.compare);
+  return mayExceed(known, written, edge.compare);
 }
 
 /** The target is about to lose its version: nobody can say then whether the dependent is above it. */
 function unknownTargetGate(
   { edge, party }: EdgeEnd,
-  seen: { readonly text: string | undefined; readonly known: Version | undefined },
+  text: string | undefined,
+  known: Version | undefined,
 ): GateFinding {
-  if (seen.known === undefined) return OPEN;
-  const detail = `it runs ${seen.known.text}, but ${newVersion(seen.text)} is not a valid version to compare with`;
-  return unknownVersionGate(edge, party, { want: "a version", detail });
+  if (known === undefined) return OPEN;
+  const detail = `it runs ${known.text}, but ${newVersion(text)} is not a valid version to compare with`;
+  return unknownVersionGate(edge, party, "a version", detail);
 }
 
 function newVersion(text: string | undefined): string {
   return text === undefined ? "this object's value in Git" : `${text}, this object's value in Git,`;
 }
 
-function isNeverSatisfiable(
-  write: LoweringWrite,
-  { edge, party }: EdgeEnd,
-  to: { readonly written: Version; readonly paths: VersionPaths },
-): boolean {
+function isNeverSatisfiable({ write, end, paths, written }: Downward): boolean {
+  const { edge, party } = end;
   if (write.kind !== "change" || party.intent === undefined) return false;
-  const wanted = parseVersion(declaredVersion(party.intent, to.paths));
-  return wanted !== undefined && compareVersions(wanted, to.written, edge.compare) > 0;
+  const wanted = parseVersion(declaredVersion(party.intent, paths));
+  return wanted !== undefined && compareVersions(wanted, written, edge.compare) > 0;
 }
 
 /** A dependent without a declared version is as on a `rolled-out` edge: it sets its target no limit. */
@@ -145,12 +134,10 @@ function declaresVersion({ party }: EdgeEnd, paths: VersionPaths): boolean {
   return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;
 }
 
-function checkCeil(
-  { edge, party }: EdgeEnd,
-  seen: { readonly ceil: Bound; readonly want: string; readonly declares: boolean },
-): GateFinding {
-  const { want } = seen;
-  switch (seen.ceil.kind) {
+function checkCeil({ end, paths, written }: Downward, ceil: Bound): GateFinding {
+  const { edge, party } = end;
+  const want = written.text;
+  switch (ceil.kind) {
     case "lowest":
     case "version":
       return OPEN;
@@ -161,8 +148,8 @@ function checkCeil(
         have: "not rolled out, so its highest version is not known",
       });
     case "unknown":
-      return seen.declares
-        ? shutGate(edge, party, { reason: "VersionUnknown", want, have: seen.ceil.detail })
+      return declaresVersion(end, paths)
+        ? shutGate(edge, party, { reason: "VersionUnknown", want, have: ceil.detail })
         : OPEN;
   }
 }

@@ -27,7 +27,7 @@ export function checkExternal(end: EdgeEnd, question: ExternalQuestion): GateFin
   }
   if (external.kind !== "version") {
     const presence = assessPresence(party);
-    if (presence.kind !== "ok") return gateOfVerdict(edge, party, { verdict: presence, want });
+    if (presence.kind !== "ok") return gateOfVerdict(edge, party, presence, want);
     const have =
       external.kind === "unreachable" ? EXTERNAL_FAULTS[external.fault] : "not queried yet";
     return shutGate(edge, party, { reason: "ExternalUnreachable", want, have });
@@ -35,10 +35,7 @@ export function checkExternal(end: EdgeEnd, question: ExternalQuestion): GateFin
   if (question.want === undefined) return OPEN;
   const answered = parseVersion(external.version);
   if (answered === undefined) {
-    return unknownVersionGate(edge, party, {
-      want,
-      detail: `${external.version} is not a valid version`,
-    });
+    return unknownVersionGate(edge, party, want, `${external.version} is not a valid version`);
   }
   return question.isUnfit(answered)
     ? shutGate(edge, party, { reason: question.reason, want, have: answered.text })

@@ -42,9 +42,9 @@ export function shutGate(edge: Edge, party: Party, gate: ShutGate): GateFinding 
 export function gateOfVerdict(
   edge: Edge,
   party: Party,
-  seen: { readonly verdict: Verdict; readonly want: string },
+  verdict: Verdict,
+  want: string,
 ): GateFinding {
-  const { verdict, want } = seen;
   switch (verdict.kind) {
     case "ok":
       return OPEN;
@@ -59,17 +59,14 @@ export function gateOfVerdict(
 export function unknownVersionGate(
   edge: Edge,
   party: Party,
-  unknown: { readonly want: string; readonly detail: string },
+  want: string,
+  detail: string,
 ): GateFinding {
   if (edge.unknownVersion === "hold") {
-    return shutGate(edge, party, {
-      reason: "VersionUnknown",
-      want: unknown.want,
-      have: unknown.detail,
-    });
+    return shutGate(edge, party, { reason: "VersionUnknown", want, have: detail });
   }
   const override = { to: party.id, gate: gateText(edge.gate), origin: edge.origin };
-  return { blockers: [], overrides: [{ ...override, detail: unknown.detail }] };
+  return { blockers: [], overrides: [{ ...override, detail }] };
 }
 
 /** The gate towards a target whose own write, or whole component, was refused. */

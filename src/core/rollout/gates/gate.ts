@@ -33,9 +33,9 @@ export function evaluateGate(end: EdgeEnd, paths: VersionPaths): GateFinding {
   if (edge.external !== "") return externalGate(end, gate);
   switch (gate.kind) {
     case "exists":
-      return gateOfVerdict(edge, target, { verdict: assessExists(target), want: "exists" });
+      return gateOfVerdict(edge, target, assessExists(target), "exists");
     case "ready":
-      return gateOfVerdict(edge, target, { verdict: assessReady(target), want: "ready" });
+      return gateOfVerdict(edge, target, assessReady(target), "ready");
     case "rolled-out":
       return rolledOutGate(edge, target, paths);
     case "range":
@@ -66,9 +66,9 @@ export function rolledOutGate(edge: Edge, target: Party, paths: VersionPaths): G
   const want = wantedVersion(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
   if (verdict.kind === "waiting" && verdict.reason === "VersionUnknown") {
-    return unknownVersionGate(edge, target, { want, detail: verdict.message });
+    return unknownVersionGate(edge, target, want, verdict.message);
   }
-  return gateOfVerdict(edge, target, { verdict, want });
+  return gateOfVerdict(edge, target, verdict, want);
 }
 
 function assessExists(target: Party): Verdict {
@@ -85,10 +85,10 @@ function rangeGate(
 ): GateFinding {
   const want = range;
   const presence = assessPresence(target);
-  if (presence.kind !== "ok") return gateOfVerdict(edge, target, { verdict: presence, want });
+  if (presence.kind !== "ok") return gateOfVerdict(edge, target, presence, want);
   if (target.reading === undefined) {
     const verdict = waiting("RollingOut", "applied just now; not observed yet");
-    return gateOfVerdict(edge, target, { verdict, want });
+    return gateOfVerdict(edge, target, verdict, want);
   }
   const versions = readVersions(target.reading, { paths, trust: edge.trust });
   const sentText = sentVersion(target, paths);
@@ -107,7 +107,7 @@ function rangeGate(
     return shutGate(edge, target, { reason: "RollingOut", want, have });
   }
   const detail = silenceOf(versions.unknown, texts) ?? findPartlyInRange(texts, range);
-  return detail === undefined ? OPEN : unknownVersionGate(edge, target, { want, detail });
+  return detail === undefined ? OPEN : unknownVersionGate(edge, target, want, detail);
 }
 
 function isOutside(text: string, range: string): boolean {

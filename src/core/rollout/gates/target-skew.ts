@@ -45,7 +45,7 @@ export function checkTarget(write: SkewWrite, end: EdgeEnd, paths: VersionPaths)
   const { edge, party } = end;
   const isChange = write.kind === "change";
   const written = parseVersion(declaredVersion(write.body, paths));
-  const direction = findDirection(write, { written, paths, compare: edge.compare });
+  const direction = findDirection(write, written, edge.compare, paths);
   const refusal = isChange ? findRefusal(end, direction, paths) : undefined;
   if (refusal !== undefined) return refusedGate(edge, party, refusal);
   if (party.isDone === true) return OPEN;
@@ -115,7 +115,7 @@ function checkRise(upward: Upward): GateFinding {
   const want = written.text;
   if (direction !== "raises") return OPEN;
   const presence = assessPresence(party);
-  if (presence.kind !== "ok") return gateOfVerdict(edge, party, { verdict: presence, want });
+  if (presence.kind !== "ok") return gateOfVerdict(edge, party, presence, want);
   const floor = floorOf(party, { paths, trust: edge.trust });
   switch (floor.kind) {
     case "version":
@@ -152,7 +152,7 @@ function unknownFloorGate({ end, written, paths }: Upward, detail: string): Gate
   const known = knownVersions(party, { paths, trust: edge.trust });
   const low = known.find((each) => compareVersions(each, written, edge.compare) < 0);
   return low === undefined
-    ? unknownVersionGate(edge, party, { want, detail })
+    ? unknownVersionGate(edge, party, want, detail)
     : shutGate(edge, party, { reason: "VersionBehind", want, have: low.text });
 }
 
@@ -181,7 +181,7 @@ function checkRollout({ end, paths }: Upward): GateFinding {
   const text = wantedVersion(party, paths);
   if (parseVersion(text) !== undefined) return rollout;
   const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
-  return unknownVersionGate(edge, party, { want: "a version", detail });
+  return unknownVersionGate(edge, party, "a version", detail);
 }
 
 /**
@@ -214,16 +214,14 @@ type Direction = "raises" | "keeps" | "lowers";
  */
 function findDirection(
   write: SkewWrite,
-  to: {
-    readonly written: Version | undefined;
-    readonly paths: VersionPaths;
-    readonly compare: Edge["compare"];
-  },
+  written: Version | undefined,
+  compare: Edge["compare"],
+  paths: VersionPaths,
 ): Direction {
-  if (to.written === undefined) return "keeps";
+  if (written === undefined) return "keeps";
   if (write.isMadeAnew === true) return "raises";
-  const highest = surelyHighest(write.self, { paths: to.paths, trust: "status" });
+  const highest = surelyHighest(write.self, { paths, trust: "status" });
   if (highest === undefined) return "raises";
-  if (mayExceed(to.written, highest, to.compare)) return "raises";
-  return compareVersions(to.written, highest, "full") < 0 ? "lowers" : "keeps";
+  if (mayExceed(written, highest, compare)) return "raises";
+  return compareVersions(written, highest, "full") < 0 ? "lowers" : "keeps";
 }

@@ -37,13 +37,10 @@ export function assessHealth(reading: RolloutReading): Verdict {
 }
 
 /** Every edge to an object asks again, and waves make many edges. */
-const judgeOnce = memoize(judge);
-
-function judge(reading: RolloutReading): Verdict {
+const judgeOnce = memoize((reading: RolloutReading): Verdict => {
   const generic = assessGeneric(reading);
-  if (generic.kind !== "ok") return generic;
-  return withCause(reading, assessKind(reading));
-}
+  return generic.kind === "ok" ? withCause(reading, assessKind(reading)) : generic;
+});
 
 function assessGeneric(reading: RolloutReading): Verdict {
   const { object } = reading;

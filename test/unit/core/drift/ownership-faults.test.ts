@@ -119,8 +119,7 @@ describe("findDrift, faults of ownership", () => {
     };
     expect(findGivenDrift(given)).toMatchObject({
       needsProbe: true,
-      isLegacy: true,
-      isStripped: false,
+      found: [{ drift: { class: "legacy" } }],
     });
     expect(driftLines({ ...given, clean: labelled({ a: "1", d: "default" }) })).toEqual([
       "legacy  - → - by nobody (unknown)",
