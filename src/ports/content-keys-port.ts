@@ -1,5 +1,5 @@
 import type { JsonObject } from "../core/object/json.ts";
-import type { ContentKeys } from "../core/restart/content-keys.ts";
+import type { ContentKeys } from "../core/restart/source-view.ts";
 
 /** Keyed digests, with keys that lie in a Secret of the agent's namespace. */
 export interface ContentKeysPort {

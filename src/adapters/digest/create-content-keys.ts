@@ -1,6 +1,6 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
-import type { ContentKeys } from "../../core/restart/content-keys.ts";
+import type { ContentKeys } from "../../core/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
 /** Bytes of a new key, and the fewest that one may have. */

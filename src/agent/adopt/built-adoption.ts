@@ -24,7 +24,7 @@ import { groupBy } from "../../core/base/group-by.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifest/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifest/files/source-tree.ts";
 import type { WrittenManifest } from "../../core/manifest/manifest.ts";
-import { parseJsonText } from "../../core/object/json-text.ts";
+import { parseJsonText } from "../../core/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { selectSource } from "../render/files.ts";
 import { openSourceCache } from "../render/source-cache.ts";

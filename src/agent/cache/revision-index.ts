@@ -11,10 +11,9 @@ import {
 } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
-import { findOperatorSources } from "../../core/restart/operator-sources.ts";
 import { restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { sourceId } from "../../core/restart/source-view.ts";
-import { findSources } from "../../core/restart/sources.ts";
+import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

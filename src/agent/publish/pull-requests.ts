@@ -1,6 +1,5 @@
 import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
-import { withholdValues } from "../../core/offer/eligibility.ts";
-import { NO_NOTES } from "../../core/offer/offer.ts";
+import { NO_NOTES, withholdValues } from "../../core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
 import { privateValuesOf } from "../adopt/private-values.ts";

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
+import { findTargetKinds } from "../../core/graph/edges.ts";
 import { buildGraph } from "../../core/graph/graph.ts";
 import type { GraphInput } from "../../core/graph/input.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import { isGraphReusable } from "../../core/graph/reuse.ts";
-import { findTargetKinds } from "../../core/graph/target-kinds.ts";
 import { type Digests, withDigest } from "../../core/inputs/render-digest.ts";
 import type { Manifest, ScopeOf, WrittenManifest } from "../../core/manifest/manifest.ts";
 import {

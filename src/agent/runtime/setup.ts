@@ -1,19 +1,19 @@
 import { AccessPolicy, mayOverlap } from "../../core/access/policy.ts";
 import type { Digest } from "../../core/base/digest.ts";
 import { memoize } from "../../core/base/memoize.ts";
-import type {
-  AgentConfig,
-  StackConfig,
-  WrittenIgnoreRule,
+import {
+  type AgentConfig,
+  compileAllowRule,
+  type StackConfig,
+  type WrittenIgnoreRule,
 } from "../../core/config/agent-config.ts";
-import { compileAllowRule } from "../../core/config/compile-allow-rule.ts";
 import { applySetId } from "../../core/inventory/apply-set.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { ObjectId } from "../../core/object/object-id.ts";
 import type { OfferRules } from "../../core/offer/tracking.ts";
 import { compilePattern } from "../../core/ownership/rules/field-managers.ts";
 import type { Sibling, StackRules } from "../../core/plan/model/look.ts";
-import type { IgnoreRule } from "../../core/released/ignore-rule.ts";
+import type { IgnoreRule } from "../../core/released/released-path.ts";
 import { compileTemplates, type RestartRules } from "../../core/restart/rules.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";

@@ -4,10 +4,10 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
+  parseJsonText,
   type Step,
   valueAt,
 } from "../object/json.ts";
-import { parseJsonText } from "../object/json-text.ts";
 import { pointerSegments } from "../object/pointer.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";

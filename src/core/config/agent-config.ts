@@ -9,7 +9,8 @@ import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
 import type { AllowRule } from "../ownership/rules/allow-rules.ts";
-import type { IgnoreRule } from "../released/ignore-rule.ts";
+import { compilePattern } from "../ownership/rules/field-managers.ts";
+import type { IgnoreRule } from "../released/released-path.ts";
 import type {
   DecryptionSettings,
   HelmSettings,
@@ -193,7 +194,7 @@ export interface WrittenHealth extends HealthRule {
 }
 
 /** A rule of `ownership.allow`; `manager` is an exact name, `prefix*` or `/regex/` (checked to compile). */
-export interface WrittenAllowRule extends Omit<AllowRule, "manager" | "integration"> {
+interface WrittenAllowRule extends Omit<AllowRule, "manager" | "integration"> {
   readonly manager: string;
 }
 
@@ -231,4 +232,9 @@ interface SubstituteConfig {
     readonly namespace?: string | undefined;
     readonly optional: boolean;
   }[];
+}
+
+/** A rule of `ownership.allow` in the form in which it is asked. The config has checked that its pattern compiles. */
+export function compileAllowRule(written: WrittenAllowRule): AllowRule {
+  return { ...written, manager: compilePattern(written.manager) };
 }

@@ -10,6 +10,7 @@ import {
 } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { pointerSegments } from "../object/pointer.ts";
+import type { BlockerStatus } from "./status-document.ts";
 
 /**
  * A value that may be shown: without data of Secrets and credentials, at most 1 KiB. It reads as JSON, but no JSON is
@@ -100,4 +101,22 @@ export function showPath(pointer: string): string {
     (step) => `/${escapePathComponent(maskCredentials(step))}`,
   );
   return showText(steps.join(""));
+}
+
+/** What a gate says of its target, as it may be shown: a controller may have written an address with a password there. */
+export function maskBlocker<Said extends Pick<BlockerStatus, "want" | "have" | "note">>(
+  said: Said,
+): Said {
+  const { want, have, note } = said;
+  return {
+    ...said,
+    want: maskCredentials(want),
+    have: maskCredentials(have),
+    ...(note === undefined ? {} : { note: maskCredentials(note) }),
+  };
+}
+
+/** What a server or controller says, as it may be shown: it may quote an address with a password. */
+export function maskMessage<Said extends { readonly message: string }>(said: Said): Said {
+  return { ...said, message: maskCredentials(said.message) };
 }

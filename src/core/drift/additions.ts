@@ -1,5 +1,12 @@
-import { isJsonEqual, isJsonObject, type Json, textAt, valueAt } from "../object/json.ts";
-import { rebasePaths } from "../ownership/api-versions.ts";
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  parseJsonText,
+  textAt,
+  valueAt,
+} from "../object/json.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -17,7 +24,7 @@ import { type FieldPath, formatPath, type PathElement } from "../ownership/field
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
-import type { Move } from "../ownership/transfer.ts";
+import { type Move, rebasePaths } from "../ownership/transfer.ts";
 import { attributeValue } from "./attribution.ts";
 import {
   type DriftScene,
@@ -249,4 +256,26 @@ function isCovered(value: Json, node: FieldNode): boolean {
     const below = valueAt(value, name);
     return child !== undefined && below !== undefined && isCovered(below, child);
   });
+}
+
+/** @see https://kubernetes.io/docs/reference/labels-annotations-taints/#kubectl-kubernetes-io-last-applied-configuration */
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+
+/**
+ * Where no clean object of the intent can be had: whether an addition is one for certain, and no default. The entry of
+ * kubectl's client-side apply also owns the defaults of its create, and `before-first-apply` all that was there, so of these
+ * only what kubectl says that a person gave to it, and labels and annotations, which have no defaults.
+ */
+export function isCertainlyAdded({ drift, place }: FoundDrift, live: JsonObject): boolean {
+  const given = readLastApplied(live);
+  if (given !== undefined && setsPath(given, place)) return true;
+  if (drift.attribution === "unknown") return false;
+  const isMetadata = drift.path.startsWith("/metadata/");
+  return isMetadata || drift.manager !== "kubectl-client-side-apply";
+}
+
+function readLastApplied(live: JsonObject): JsonObject | undefined {
+  const text = textAt(live, "metadata", "annotations", LAST_APPLIED);
+  const given = text === undefined ? undefined : parseJsonText(text)?.value;
+  return isJsonObject(given) ? given : undefined;
 }

@@ -1,6 +1,5 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
-import type { VersionReadings } from "../ownership/api-versions.ts";
 import { type FieldSet, ownsPath, unionAll } from "../ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
@@ -11,7 +10,7 @@ import {
   standingOf,
 } from "../ownership/rules/allow-rules.ts";
 import { isNeverTouched, type NeverTouchedOptions } from "../ownership/rules/never-touched.ts";
-import type { Move } from "../ownership/transfer.ts";
+import type { Move, VersionReadings } from "../ownership/transfer.ts";
 import { findRelease, type ReleasedPath } from "../released/released-path.ts";
 import type { AtomicEdit } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";

@@ -1,12 +1,14 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import type { Json } from "../object/json.ts";
+import type { Json, JsonObject } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
+import type { ObjectId } from "../object/object-id.ts";
 import { diffJson } from "../ownership/fields/diff.ts";
 import {
   EMPTY_SET,
   type FieldSet,
   fieldSetOf,
   filterSet,
+  hasPath,
   intersectSets,
   isEmptySet,
   ownsPath,
@@ -18,6 +20,7 @@ import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { isLetGoMark } from "../ownership/release.ts";
 import { standingOf } from "../ownership/rules/allow-rules.ts";
+import type { Move } from "../ownership/transfer.ts";
 import { findReleaseInside } from "../released/released-path.ts";
 import { attribute } from "./attribution.ts";
 import {
@@ -27,7 +30,7 @@ import {
   isLeftAlone,
   isReleased,
 } from "./context.ts";
-import type { DriftClass } from "./drift.ts";
+import type { Drift, DriftClass } from "./drift.ts";
 
 /** Finds entries that own what is ours as well, and would keep it when Git drops it: `coowned` and `legacy`. */
 export function findOwnershipFaults(scene: DriftScene): readonly FoundDrift[] {
@@ -160,4 +163,29 @@ function fault(
     moves: [],
     claims: EMPTY_SET,
   };
+}
+
+/** What Git drops and the cluster keeps, because managers that a rule allows own it as well (`findCoOwners`). */
+export function describeStays(
+  id: ObjectId,
+  live: JsonObject,
+  stays: readonly Move[],
+): readonly Drift[] {
+  return stays.flatMap(({ entry, paths }) =>
+    topPaths(paths).map((path) => ({
+      id,
+      class: "coowned",
+      path: formatPath(path),
+      desired: undefined,
+      live: valueIn(live, path),
+      ...attribute([entry]),
+    })),
+  );
+}
+
+/** The members that lie in no other member: a list item, not each of its fields. */
+function topPaths(set: FieldSet): readonly FieldPath[] {
+  return pathsOf(set).filter(
+    (path) => !path.slice(1).some((_, index) => hasPath(set, path.slice(0, index + 1))),
+  );
 }

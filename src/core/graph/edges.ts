@@ -2,20 +2,24 @@ import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Lint } from "../manifest/manifest.ts";
 import type { JsonObject } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
+import { findAfterEdges } from "./annotations/after.ts";
 import {
   chooseBuiltIn,
   chooseField,
   findUserEdges,
   type UserEdges,
 } from "./annotations/user-edges.ts";
-import { type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
+import { type Association, type Catalogue, resolveCatalogue } from "./associations/catalogue.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
-import type { SetEdges } from "./model/graph-object.ts";
-import type { ObjectSet } from "./model/object-set.ts";
-import { findStructureEdges } from "./structure/edges.ts";
-import { findPodSetupEdges } from "./structure/pod-setup.ts";
+import {
+  type GraphObject,
+  indexObjects,
+  type ObjectSet,
+  type SetEdges,
+} from "./model/object-set.ts";
+import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 
 /** The edges of all sources, one for each dependent and target. */
 export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "waves"> & SetEdges {
@@ -96,4 +100,21 @@ export function findLiveEdges(
   });
   if (found.length === 0) return [];
   return mergeEdges(chooseBuiltIn(found, findUserEdges(set)));
+}
+
+/** The kinds that `lockstep.dev/after` and associations name, sorted. If Git has no such object, only the cluster knows the scope. */
+export function findTargetKinds(
+  objects: readonly Pick<GraphObject, "id" | "body">[],
+  associations: readonly Association[],
+): readonly string[] {
+  const catalogue = resolveCatalogue(associations);
+  const empty = indexObjects([]);
+  const edges = objects.flatMap(({ id, body }) => {
+    const object = { id, body, where: "" };
+    return [
+      ...findAfterEdges(object, empty).edges,
+      ...findAssociationEdges(object, catalogue, empty).edges,
+    ];
+  });
+  return [...new Set(edges.map(({ target }) => kindKey(target)))].toSorted();
 }

@@ -1,5 +1,5 @@
 import { type Manifest, placeText, type ScopeOf } from "../manifest/manifest.ts";
-import type { PodTemplates } from "../references/pod-specs.ts";
+import type { PodTemplates } from "../references/pod-references.ts";
 import type { Association } from "./associations/catalogue.ts";
 import type { VersionPaths } from "./declared-version.ts";
 import { indexObjects, type ObjectSet } from "./model/object-set.ts";

@@ -1,8 +1,7 @@
 import { groupBy } from "../base/group-by.ts";
 import { compareText } from "../base/text.ts";
 import { type Edge, type HookOrder, makeEdge, type Slot } from "../graph/model/edge.ts";
-import { isFoundByLabels } from "../graph/structure/edges.ts";
-import { isPodSetup } from "../graph/structure/pod-setup.ts";
+import { isFoundByLabels, isPodSetup } from "../graph/structure/edges.ts";
 import { waveOf } from "../manifest/hook-annotations.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { takeFitting } from "../base/encoding.ts";
 import { compareText } from "../base/text.ts";
 import type { Fight, ObjectFights } from "../drift/fights/fight.ts";
-import { parseJsonText } from "../object/json-text.ts";
+import { parseJsonText } from "../object/json.ts";
 
 /** What the parent keeps of fights; the newest objects and paths come first. */
 const TEXT_BYTES_MAX = 60_000;

@@ -1,12 +1,12 @@
 import { z } from "zod";
 import { takeFitting, utf8Size } from "../base/encoding.ts";
 import { unadoptedReason } from "../documents/published-schemas.ts";
-import { canonicalText, type Json } from "../object/json.ts";
-import { parseJsonText } from "../object/json-text.ts";
+import { canonicalText, type Json, parseJsonText } from "../object/json.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
-import { isOfferable, isReportable } from "./eligibility.ts";
 import {
   BOOK_MAX,
+  isOfferable,
+  isReportable,
   type KeptOffers,
   NO_NOTES,
   OFFERS_MAX,

@@ -1,15 +1,17 @@
 import type { ReplaceOperation } from "fast-json-patch";
-import { isJsonObject, type Json, type JsonObject, listAt } from "../object/json.ts";
+import { isJsonEqual, isJsonObject, type Json, type JsonObject, listAt } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
-import { rebasePaths, type VersionReadings } from "./api-versions.ts";
 import {
   differenceSets,
   EMPTY_SET,
   type FieldSet,
+  filterSet,
   intersectSets,
   isEmptySet,
+  isLeaf,
   leavesOf,
+  nodeAt,
   unionAll,
   unionSets,
 } from "./fields/field-set.ts";
@@ -30,7 +32,7 @@ export interface Move {
   readonly paths: FieldSet;
 }
 
-export interface TransferInput {
+interface TransferInput {
   /** The object as read; moves whose entry it no longer has are left. */
   readonly live: JsonObject;
   /** Our field manager. */
@@ -193,4 +195,30 @@ function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> 
     paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, moved));
   }
   return paths;
+}
+
+/** One object in one state, as it reads at each of these API versions. */
+export type VersionReadings = ReadonlyMap<string, JsonObject>;
+
+/**
+ * Those paths of an entry that mean the same at another API version: what both versions show, with an equal value. The
+ * others cannot be moved to an entry of that version: there they may mean something else, or nothing.
+ */
+export function rebasePaths(
+  entry: ManagerEntry,
+  paths: FieldSet,
+  to: { readonly apiVersion: string; readonly readings: VersionReadings },
+): FieldSet {
+  if (entry.apiVersion === to.apiVersion) return paths;
+  const here = to.readings.get(entry.apiVersion);
+  const there = to.readings.get(to.apiVersion);
+  if (here === undefined || there === undefined) return EMPTY_SET;
+  return filterSet(paths, (path) => {
+    const [left, right] = [resolvePath(here, path), resolvePath(there, path)];
+    if (left.kind === "missing" || right.kind === "missing") return false;
+    const node = nodeAt(entry.fields, path);
+    // Of a place with owned contents each of them is judged by itself.
+    const isContainer = node !== undefined && !isLeaf(node);
+    return isContainer || isJsonEqual(left.value, right.value);
+  });
 }

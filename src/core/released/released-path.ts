@@ -2,6 +2,8 @@ import { CONTROL_KEYS } from "../base/control-keys.ts";
 import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { isPlaceOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
+import { nameManagers } from "../ownership/rules/allow-rules.ts";
+import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
 /** A path of one object that we gave up: left out of every apply but the create, and no drift. */
 export interface ReleasedPath {
@@ -72,4 +74,23 @@ function isGivenUp(path: FieldPath, released: readonly ReleasedPath[]): boolean 
 function isItemKey(path: FieldPath): boolean {
   const [item, field] = path.slice(-2);
   return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
+}
+
+/** A rule of the config: what of an object others may set, whatever Git says. */
+export interface IgnoreRule {
+  /** Kind keys (`Deployment.apps`); empty: every kind. */
+  readonly kinds: readonly string[];
+  /** Names of objects, `*` for any text; empty: every name. */
+  readonly names: readonly string[];
+  /** Pattern of `matchesPattern`. */
+  readonly path: string;
+  /** The rule counts for what this manager owns, while it does; `undefined`: whoever wrote it. */
+  readonly manager: ManagerPattern | undefined;
+  /** Epoch milliseconds from which on the rule is over; `undefined`: never. */
+  readonly untilMs: number | undefined;
+}
+
+/** Which rule gives a path up: `ignore /data/*`, `ignore /metadata/annotations/* of tuner*`. */
+export function nameIgnoreRule({ path, manager }: IgnoreRule): string {
+  return `ignore ${path}${manager === undefined ? "" : ` of ${nameManagers(manager)}`}`;
 }

@@ -17,9 +17,8 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import type { Scaler } from "./autoscalers.ts";
-import { type IgnoreRule, nameIgnoreRule } from "./ignore-rule.ts";
 import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
-import type { ReleasedPath } from "./released-path.ts";
+import { type IgnoreRule, nameIgnoreRule, type ReleasedPath } from "./released-path.ts";
 import { findGovernedPaths } from "./scaling-policies.ts";
 
 /** What decides which paths are released. */

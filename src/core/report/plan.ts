@@ -7,8 +7,8 @@ import {
   withoutRevertTime,
 } from "../documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "../documents/drift-report.ts";
+import { maskBlocker } from "../documents/redaction.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { maskBlocker } from "../documents/status-masking.ts";
 import { renderGraph } from "../graph/diagram.ts";
 import { describeGraph } from "../graph/document.ts";
 import type { Graph } from "../graph/model/edge.ts";

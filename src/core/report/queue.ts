@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { driftIdentity } from "../documents/drift-entries.ts";
 import { type DriftStatus, driftSchema } from "../documents/status-document.ts";
-import { parseJsonText } from "../object/json-text.ts";
+import { parseJsonText } from "../object/json.ts";
 
 /** What was seen since the last commit of a report. Plain data, so that it can be kept over a restart. */
 export interface ReportQueue {

@@ -6,10 +6,10 @@ import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import type { Sighting } from "../object/sighting.ts";
 import { acceptsTarget, findFieldReferences } from "../references/field-references.ts";
-import { findPodSpecs } from "../references/pod-specs.ts";
+import { findPodSpecs } from "../references/pod-references.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
-import { sourceFieldsOf } from "./operator-sources.ts";
 import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
+import { sourceFieldsOf } from "./sources.ts";
 
 /** What decides about consumers. */
 export interface ConsumerGrounds {

@@ -1,8 +1,8 @@
 import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
 import type { SourceReference } from "../references/source-reference.ts";
-import type { ContentKeys } from "./content-keys.ts";
 import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
+import type { ContentKeys } from "./source-view.ts";
 
 /** A source as one workload sees it. */
 export type SourceState =

@@ -1,4 +1,5 @@
 import {
+  chooseRevertTime,
   type Fight,
   type FightClock,
   type FightRules,
@@ -9,7 +10,6 @@ import {
   type Taking,
 } from "../drift/fights/fight.ts";
 import { noteReverts, noteTaken } from "../drift/fights/history.ts";
-import { chooseRevertTime } from "../drift/fights/revert-time.ts";
 import type { ObjectKey } from "../object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 

@@ -1,9 +1,9 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { JsonObject } from "../object/json.ts";
+import { ROLLING_KINDS } from "../object/kind-family.ts";
 import { annotationOf, labelOf } from "../object/live-object.ts";
 import { kindKey, type ObjectId } from "../object/object-id.ts";
-import type { PodTemplates } from "../references/pod-specs.ts";
-import { ROLLING_KINDS } from "../rollout/rolling-kinds.ts";
+import type { PodTemplates } from "../references/pod-references.ts";
 
 /** What the config says of restarts (`secrets`). */
 export interface RestartRules {

@@ -1,7 +1,6 @@
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId, ObjectKey } from "../object/object-id.ts";
 import type { SourceReference } from "../references/source-reference.ts";
-import type { ContentKeys } from "./content-keys.ts";
 
 /** What one GET of a source said. */
 export interface SourceReading {
@@ -38,4 +37,15 @@ export function sourceId(
   namespace: string,
 ): ObjectId {
   return { group: "", kind, namespace, name };
+}
+
+/**
+ * Keyed digests of what Secrets and ConfigMaps hold. A digest names its key (`k1.9f86…`), so that a new key changes nothing by
+ * itself; without the key nobody can guess a content from it.
+ */
+export interface ContentKeys {
+  /** The digest of an object's content under the newest key. */
+  digest(source: JsonObject): string;
+  /** Whether a digest is that of the object's content; `undefined`: nobody has its key any more. */
+  isSame(source: JsonObject, digest: string): boolean | undefined;
 }

@@ -1,6 +1,11 @@
+import { uniqueBy } from "../base/collections.ts";
 import { groupBy } from "../base/group-by.ts";
 import { memoize } from "../base/memoize.ts";
+import { type Association, resolveCatalogue } from "../graph/associations/catalogue.ts";
+import type { Manifest } from "../manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
+import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
+import { findFieldReferences } from "../references/field-references.ts";
 import { findSourceReferences, type SourceReference } from "../references/source-reference.ts";
 
 /** A Secret or ConfigMap that a workload uses, once for all the places that name it. */
@@ -15,7 +20,7 @@ export interface UsedSource {
 }
 
 /** Sources of one workload that are looked at; each is an annotation of it. */
-export const SOURCES_MAX = 200;
+const SOURCES_MAX = 200;
 
 interface Found {
   readonly used: readonly UsedSource[];
@@ -72,3 +77,28 @@ function describe(group: readonly SourceReference[]): readonly UsedSource[] {
     },
   ];
 }
+
+/** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
+export function sourceFieldsOf(
+  id: ObjectId,
+  associations: readonly Association[],
+): readonly Association[] {
+  const entries = resolveCatalogue(associations).get(kindKey(id));
+  return entries.filter(({ selector }) => selector === "source");
+}
+
+/** The Secrets and ConfigMaps of a custom resource's own namespace for which it can carry the uid label. */
+export const findOperatorSources = memoize(
+  (manifest: Manifest, associations: readonly Association[]): readonly UsedSource[] => {
+    const found = sourceFieldsOf(manifest.id, associations)
+      .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
+      .flatMap((entry) => findFieldReferences(manifest, entry))
+      .filter(({ id }) => id.namespace === manifest.id.namespace);
+    return uniqueBy(
+      found.map(({ id }) => id),
+      objectKey,
+    )
+      .slice(0, SOURCES_MAX)
+      .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
+  },
+);

@@ -1,4 +1,5 @@
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
+import { maskBlocker, maskMessage } from "../documents/redaction.ts";
 import {
   type BlockerStatus,
   type ConditionStatus,
@@ -8,7 +9,6 @@ import {
   type ObjectStatus,
   type StackStatus,
 } from "../documents/status-document.ts";
-import { maskBlocker, maskMessage } from "../documents/status-masking.ts";
 import { objectKey } from "../object/object-id.ts";
 import type { Condition } from "../plan/model/plan.ts";
 import type { Blocker } from "../rollout/verdict.ts";

@@ -3,6 +3,7 @@ import { groupBy } from "../base/group-by.ts";
 import type { Problem } from "../base/problem.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
+import { maskMessage } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -16,13 +17,11 @@ import type {
   StackStatus,
   SuspensionStatus,
 } from "../documents/status-document.ts";
-import { maskMessage } from "../documents/status-masking.ts";
 import { isOpen } from "../documents/status-predicates.ts";
 import type { SecretValues } from "../inputs/secret-values.ts";
 import type { LeftOut } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
-import { isReportable, withholdValues } from "../offer/eligibility.ts";
-import type { OfferableDrift } from "../offer/offer.ts";
+import { isReportable, type OfferableDrift, withholdValues } from "../offer/offer.ts";
 import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
 import {
   isOfNoChange,

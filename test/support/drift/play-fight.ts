@@ -1,11 +1,11 @@
 import {
+  chooseRevertTime,
   type FightRules,
   NO_FIGHTS,
   type ObjectFights,
   type Taking,
 } from "../../../src/core/drift/fights/fight.ts";
 import { noteReverts, noteTaken } from "../../../src/core/drift/fights/history.ts";
-import { chooseRevertTime } from "../../../src/core/drift/fights/revert-time.ts";
 import { listFights } from "../../../src/core/drift/fights/summary.ts";
 
 export const MINUTE_MS = 60_000;

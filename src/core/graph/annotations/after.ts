@@ -9,8 +9,12 @@ import {
   parseObjectId,
 } from "../../object/object-id.ts";
 import { type Ends, type Gate, makeEdge, parseGate } from "../model/edge.ts";
-import { type AnnotatedEdges, type GraphObject, selfLint } from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
+import {
+  type AnnotatedEdges,
+  type GraphObject,
+  type ObjectSet,
+  selfLint,
+} from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
 interface FoundAfter extends AnnotatedEdges {

@@ -1,7 +1,7 @@
 import type { Problem } from "../../base/problem.ts";
 import { valueAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
-import type { GraphObject } from "../model/graph-object.ts";
+import type { GraphObject } from "../model/object-set.ts";
 
 /** What is wrong with an annotation, in words that follow its name. */
 export interface AnnotationFault {

@@ -3,8 +3,7 @@ import type { Lint } from "../../manifest/manifest.ts";
 import { objectAt, textAt } from "../../object/json.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem, SetEdges } from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
+import type { GraphObject, ObjectProblem, ObjectSet, SetEdges } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
 const GROUP_KEY = "kapp.k14s.io/change-group";

@@ -2,8 +2,7 @@ import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
 import { MODES } from "../../base/mode.ts";
 import { suggestionText, suggestKey } from "../../base/spelling.ts";
-import type { ObjectProblem } from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
+import type { ObjectProblem, ObjectSet } from "../model/object-set.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 
 /** YAML reads some words as yes or no. */

@@ -7,9 +7,9 @@ import {
   type AnnotatedEdges,
   type GraphObject,
   type ObjectProblem,
+  type ObjectSet,
   selfLint,
-} from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
+} from "../model/object-set.ts";
 import { findAfterEdges } from "./after.ts";
 import { type AnnotationFault, annotationProblem, readAnnotation } from "./annotation.ts";
 import { findChangeRuleEdges } from "./change-rules.ts";

@@ -3,8 +3,13 @@ import type { Problem } from "../../base/problem.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem, SetEdges } from "../model/graph-object.ts";
-import { crdsByKind, type ObjectSet } from "../model/object-set.ts";
+import {
+  crdsByKind,
+  type GraphObject,
+  type ObjectProblem,
+  type ObjectSet,
+  type SetEdges,
+} from "../model/object-set.ts";
 import { annotationProblem, readAnnotation } from "./annotation.ts";
 
 const KEY = "argocd.argoproj.io/sync-wave";

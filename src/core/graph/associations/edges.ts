@@ -7,8 +7,7 @@ import { isSelected, selectByLabels } from "../../object/label-index.ts";
 import { groupOf, kindKey, type ObjectId, objectKey, parseKind } from "../../object/object-id.ts";
 import { acceptsTarget, findFieldReferences } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
-import type { FoundEdges, GraphObject } from "../model/graph-object.ts";
-import type { ObjectSet } from "../model/object-set.ts";
+import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
 import type { Catalogue, CatalogueEntry, SelectorName } from "./catalogue.ts";
 import { type Fault, type Reference, readReference } from "./reference.ts";
 

@@ -2,12 +2,13 @@ import { type Json, listAt, objectAt, textAt } from "../../object/json.ts";
 import { groupOf, kindKey, type ObjectId } from "../../object/object-id.ts";
 import {
   findPodReferences,
+  findPodSpecs,
   type PodReference,
+  type PodTemplates,
   storageClass,
 } from "../../references/pod-references.ts";
-import { findPodSpecs, type PodTemplates } from "../../references/pod-specs.ts";
 import type { Gate } from "../model/edge.ts";
-import type { GraphObject } from "../model/graph-object.ts";
+import type { GraphObject } from "../model/object-set.ts";
 
 /** An object that must be there before another one is of use. */
 export interface Need {

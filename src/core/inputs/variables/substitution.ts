@@ -1,3 +1,4 @@
+import { decodeBytes } from "../../base/encoding.ts";
 import { parseYaml } from "../../manifest/yaml/parser.ts";
 import { parseScalar } from "../../manifest/yaml/scalars.ts";
 import {
@@ -5,6 +6,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  objectAt,
   type Step,
   valueAt,
 } from "../../object/json.ts";
@@ -20,7 +22,7 @@ export interface Variables {
   readonly isIncomplete?: boolean;
 }
 
-export interface Substitution {
+interface Substitution {
   readonly value: JsonObject;
   readonly isChanged: boolean;
   readonly usesSecret: boolean;
@@ -107,4 +109,27 @@ function retype(text: string, path: readonly Step[]): Json {
 function readYaml(text: string): Json {
   const [document] = parseYaml(text);
   return document === undefined || document.problems.length > 0 ? text : document.value;
+}
+
+const FLUX_LABEL = "kustomize.toolkit.fluxcd.io/name";
+
+/** Variables that Flux filled in on a live object, and that applying the manifest would turn back into `${…}`. */
+export function findUnfilledVariables(manifest: JsonObject, live: JsonObject): readonly string[] {
+  if (labelOf(live, FLUX_LABEL) === undefined) return [];
+  const literal = expressionsIn(live);
+  const unfilled = expressionsIn(manifest).filter((expression) => !literal.includes(expression));
+  return [...new Set(unfilled.map((expression) => expression.replace(/^\$+\{/, "")))];
+}
+
+/** The beginnings of expressions, escaped ones included: `${DOMAIN`, `$${HOME`. */
+function expressionsIn(object: JsonObject): readonly string[] {
+  const encoded = object["kind"] === "Secret" ? stringsIn(objectAt(object, "data") ?? {}) : [];
+  const texts = [...stringsIn(object), ...encoded.map((text) => decodeBytes(text) ?? "")];
+  return texts.flatMap((text) => text.match(/\$?\$\{[A-Za-z_]\w*/g) ?? []);
+}
+
+function stringsIn(value: Json): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(stringsIn);
+  if (isJsonObject(value)) return Object.entries(value).flatMap(stringsIn);
+  return typeof value === "string" ? [value] : [];
 }

@@ -2,7 +2,6 @@ import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Problem } from "../../base/problem.ts";
 import { compareUtf16, pathText, quoted } from "../../base/text.ts";
 import { expandHooks } from "../../hooks/expansion.ts";
-import { CLUSTER_SCOPED_KINDS } from "../../object/cluster-scoped-kinds.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -13,6 +12,7 @@ import {
   textAt,
   valueAt,
 } from "../../object/json.ts";
+import { CLUSTER_SCOPED_KINDS } from "../../object/kind-family.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import {

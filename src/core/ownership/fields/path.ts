@@ -1,8 +1,7 @@
 import { escapePathComponent } from "fast-json-patch";
 import { memoizeByText } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
-import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
-import { parseJsonText } from "../../object/json-text.ts";
+import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../object/json.ts";
 
 /**
  * One element of a FieldsV1 path (structured-merge-diff): a field, an item of a keyed list, an item of a set list, an index.

@@ -5,9 +5,9 @@ import {
   type Json,
   type JsonObject,
   objectAt,
+  parseJsonText,
   textsAt,
 } from "../../object/json.ts";
-import { parseJsonText } from "../../object/json-text.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";

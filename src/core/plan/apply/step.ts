@@ -1,11 +1,16 @@
-import { describeStays } from "../../drift/remaining-fields.ts";
+import { describeStays } from "../../drift/ownership-faults.ts";
 import { ownEntryOf } from "../../inventory/membership.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../object/object-id.ts";
 import { findCoOwners } from "../../ownership/co-owners.ts";
-import { findHusks, findRemovedPaths, isInDroppedSection } from "../../ownership/dropped-paths.ts";
+import {
+  findHusks,
+  findRemovedPaths,
+  findTakenPaths,
+  isInDroppedSection,
+} from "../../ownership/dropped-paths.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -25,7 +30,6 @@ import { resolvePath, setsPath } from "../../ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../ownership/rules/field-managers.ts";
 import { isNeverTouched } from "../../ownership/rules/never-touched.ts";
-import { findTakenPaths } from "../../ownership/taken-paths.ts";
 import { type Move, planTransfer } from "../../ownership/transfer.ts";
 import { findOwnedReleases } from "../../released/released-path.ts";
 import type { IntendedWrite } from "../desired/intent.ts";

@@ -1,5 +1,5 @@
 import type { Problem } from "../../base/problem.ts";
-import { findUnfilledVariables } from "../../inputs/variables/unfilled-variables.ts";
+import { findUnfilledVariables } from "../../inputs/variables/substitution.ts";
 import { describeProblem } from "../../messages/errors.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
 import { isTerminating } from "../../object/live-object.ts";

@@ -7,8 +7,7 @@ import { type Association, resolveCatalogue } from "../../graph/associations/cat
 import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
-import { isFoundByLabels } from "../../graph/structure/edges.ts";
-import { isPodSetup } from "../../graph/structure/pod-setup.ts";
+import { isFoundByLabels, isPodSetup } from "../../graph/structure/edges.ts";
 import { findOwners, MEMBER_PATH, metadataPath } from "../../inventory/membership.ts";
 import { type JsonObject, objectAt } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";

@@ -1,9 +1,13 @@
 import { attributeTransferred } from "../../drift/attribution.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
-import type { ObjectFights, Taking } from "../../drift/fights/fight.ts";
+import {
+  chooseRevertTime,
+  type ObjectFights,
+  type RevertTime,
+  type Taking,
+} from "../../drift/fights/fight.ts";
 import { noteTaken } from "../../drift/fights/history.ts";
-import { chooseRevertTime, type RevertTime } from "../../drift/fights/revert-time.ts";
 import { isNeverStopped } from "../../drift/fights/security-fields.ts";
 import { attributeSeen } from "../../drift/seen-edits.ts";
 import type { ObjectId } from "../../object/object-id.ts";

@@ -10,11 +10,10 @@ import {
   objectKey,
 } from "../../object/object-id.ts";
 import { lowersFloor, mayBeLower } from "../../rollout/gates/dependent-skew.ts";
-import type { EdgeEnd } from "../../rollout/gates/edge-end.ts";
+import type { EdgeEnd, SkewWrite } from "../../rollout/gates/edge-end.ts";
 import type { GateFinding, GateOverride } from "../../rollout/gates/finding.ts";
 import { evaluateGate } from "../../rollout/gates/gate.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
-import type { SkewWrite } from "../../rollout/gates/skew-write.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { unseenBlocker } from "../context/unseen-kind.ts";

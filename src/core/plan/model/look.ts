@@ -18,7 +18,7 @@ import { idOf, labelOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import type { AllowRule, OwnershipRules } from "../../ownership/rules/allow-rules.ts";
-import type { IgnoreRule } from "../../released/ignore-rule.ts";
+import type { IgnoreRule } from "../../released/released-path.ts";
 import type { RestartMarks } from "../../restart/marks.ts";
 import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";

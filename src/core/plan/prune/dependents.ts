@@ -1,8 +1,7 @@
 import { groupBy } from "../../base/group-by.ts";
 import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
-import type { GraphObject } from "../../graph/model/graph-object.ts";
-import { indexObjects } from "../../graph/model/object-set.ts";
+import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
 import { isFinishedTask } from "../../hooks/task.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { type Json, type JsonObject, listAt, objectAt } from "../../object/json.ts";
@@ -15,7 +14,7 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../object/object-id.ts";
-import type { PodTemplates } from "../../references/pod-specs.ts";
+import type { PodTemplates } from "../../references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
 import type { World } from "../context/world.ts";
 import { findLive } from "../model/look.ts";

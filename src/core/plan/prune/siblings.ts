@@ -1,7 +1,6 @@
 import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
-import type { GraphObject } from "../../graph/model/graph-object.ts";
-import { indexObjects } from "../../graph/model/object-set.ts";
+import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";

@@ -8,12 +8,11 @@ import {
   type RestartMarks,
   readMarks,
 } from "../../restart/marks.ts";
-import { findOperatorSources, sourceFieldsOf } from "../../restart/operator-sources.ts";
 import { findPutOff, paceRules } from "../../restart/rate-limit.ts";
 import { restartChoice, templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
-import { findSources } from "../../restart/sources.ts";
-import { restsByStrategy } from "../../rollout/health/update-strategy.ts";
+import { findOperatorSources, findSources, sourceFieldsOf } from "../../restart/sources.ts";
+import { restsByStrategy } from "../../rollout/health/workloads.ts";
 import type { World } from "../context/world.ts";
 import { type Intent, markIntent } from "../desired/intent.ts";
 import {

@@ -5,7 +5,7 @@ import { readMarks } from "../../restart/marks.ts";
 import { templateOf } from "../../restart/rules.ts";
 import { sourceId } from "../../restart/source-view.ts";
 import { findSources } from "../../restart/sources.ts";
-import { restsByStrategy } from "../../rollout/health/update-strategy.ts";
+import { restsByStrategy } from "../../rollout/health/workloads.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";

@@ -5,7 +5,7 @@ import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey } from "../../object/object-id.ts";
 import { matchesSegment } from "../../ownership/fields/pattern.ts";
 import { nameAllowRule } from "../../ownership/rules/allow-rules.ts";
-import { nameIgnoreRule } from "../../released/ignore-rule.ts";
+import { nameIgnoreRule } from "../../released/released-path.ts";
 import type { World } from "../context/world.ts";
 import type { StackRules } from "../model/look.ts";
 

@@ -1,8 +1,8 @@
 import type { Drift } from "../../drift/drift.ts";
 import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../object/json.ts";
+import { ROLLING_KINDS } from "../../object/kind-family.ts";
 import { podTemplateOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
-import { ROLLING_KINDS } from "../../rollout/rolling-kinds.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { type Look, preflightKey } from "../model/look.ts";
 import type { PlannedDrift, WriteStep } from "../model/plan.ts";

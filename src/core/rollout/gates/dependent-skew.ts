@@ -9,10 +9,9 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import type { EdgeEnd } from "./edge-end.ts";
+import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
 import { type GateFinding, gateOfVerdict, OPEN, shutGate, unknownVersionGate } from "./finding.ts";
 import { assessPresence } from "./rolled-out.ts";
-import type { SkewWrite } from "./skew-write.ts";
 import { type Bound, ceilOf, knownVersions, wantedVersion } from "./version-bounds.ts";
 
 type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isMadeAnew">;

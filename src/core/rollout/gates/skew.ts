@@ -1,8 +1,7 @@
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { EdgeEnd } from "./edge-end.ts";
+import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
 import type { GateFinding } from "./finding.ts";
-import type { SkewWrite } from "./skew-write.ts";
 import { checkTarget } from "./target-skew.ts";
 
 /**

@@ -11,7 +11,7 @@ import {
   type Version,
 } from "../versions/version.ts";
 import { checkDependent } from "./dependent-skew.ts";
-import type { EdgeEnd } from "./edge-end.ts";
+import type { EdgeEnd, SkewWrite } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
 import {
   type GateFinding,
@@ -23,7 +23,6 @@ import {
 } from "./finding.ts";
 import { rolledOutGate } from "./gate.ts";
 import { assessPresence } from "./rolled-out.ts";
-import type { SkewWrite } from "./skew-write.ts";
 import { floorOf, knownVersions, surelyHighest, wantedVersion } from "./version-bounds.ts";
 
 interface Upward {

@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../object/json.ts";
-import { workloadFamilyOf } from "../../object/kind-family.ts";
+import { ROLLING_KINDS, workloadFamilyOf } from "../../object/kind-family.ts";
 import {
   annotationOf,
   idOf,
@@ -19,7 +19,6 @@ import {
 import { kindKey } from "../../object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
 import type { RolloutReading } from "../reading.ts";
-import { ROLLING_KINDS } from "../rolling-kinds.ts";
 import { statusCount } from "../status.ts";
 import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 

@@ -3,7 +3,7 @@ import { assert, dictionary, property, string } from "fast-check";
 import { describe, expect, test } from "vitest";
 import { contentKeys } from "../../../../src/adapters/digest/create-content-keys.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { ContentKeys } from "../../../../src/core/restart/content-keys.ts";
+import type { ContentKeys } from "../../../../src/core/restart/source-view.ts";
 
 function open(data: JsonObject): ContentKeys {
   const keys = contentKeys.open({ kind: "Secret", data });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isCertainlyAdded } from "../../../../src/core/drift/certain-additions.ts";
+import { isCertainlyAdded } from "../../../../src/core/drift/additions.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { findGivenDrift } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";

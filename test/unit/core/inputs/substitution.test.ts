@@ -1,7 +1,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 import { expect, test } from "vitest";
-import { substitute } from "../../../../src/core/inputs/variables/substitution.ts";
-import { findUnfilledVariables } from "../../../../src/core/inputs/variables/unfilled-variables.ts";
+import {
+  findUnfilledVariables,
+  substitute,
+} from "../../../../src/core/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 
 const VARIABLES = {

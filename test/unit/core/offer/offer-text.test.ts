@@ -1,6 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { isOfferable } from "../../../../src/core/offer/eligibility.ts";
-import { identityOf, NO_NOTES, type OfferedDrift } from "../../../../src/core/offer/offer.ts";
+import {
+  identityOf,
+  isOfferable,
+  NO_NOTES,
+  type OfferedDrift,
+} from "../../../../src/core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../../../src/core/offer/storage.ts";
 import { answerOffers, enterPullRequest } from "../../../../src/core/offer/tracking.ts";
 import { found, lookAt, offered } from "../../../support/documents/offer-builder.ts";

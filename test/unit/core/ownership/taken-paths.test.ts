@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
+import { findTakenPaths } from "../../../../src/core/ownership/dropped-paths.ts";
 import { pathsOf } from "../../../../src/core/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../src/core/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../src/core/ownership/fields/path.ts";
-import { findTakenPaths } from "../../../../src/core/ownership/taken-paths.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LIVE = managed({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } }, [

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../src/core/object/object-id.ts";
-import type { IgnoreRule } from "../../../../src/core/released/ignore-rule.ts";
+import type { IgnoreRule } from "../../../../src/core/released/released-path.ts";
 import { findReleased, type ReleaseGrounds } from "../../../../src/core/released/releases.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";

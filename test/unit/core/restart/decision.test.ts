@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import type { ContentKeys } from "../../../../src/core/restart/content-keys.ts";
 import {
   decideMarks,
   type Source,
@@ -12,6 +11,7 @@ import {
   type RestartMarks,
   slotOf,
 } from "../../../../src/core/restart/marks.ts";
+import type { ContentKeys } from "../../../../src/core/restart/source-view.ts";
 import { digest } from "../../../support/plan/look-builder.ts";
 
 /** Digests that can be read: `k2.<text>`. Only `k1` and `k2` are known. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { IgnoreRule } from "../../../../src/core/released/ignore-rule.ts";
+import type { IgnoreRule } from "../../../../src/core/released/released-path.ts";
 import { findLeftFights } from "../../../../src/core/status/waits.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { every, MINUTE_MS, playFight } from "../../../support/drift/play-fight.ts";

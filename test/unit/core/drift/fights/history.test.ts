@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { FightRules } from "../../../../../src/core/drift/fights/fight.ts";
+import { chooseRevertTime, type FightRules } from "../../../../../src/core/drift/fights/fight.ts";
 import { noteTaken } from "../../../../../src/core/drift/fights/history.ts";
-import { chooseRevertTime } from "../../../../../src/core/drift/fights/revert-time.ts";
 import { listFights } from "../../../../../src/core/drift/fights/summary.ts";
 import {
   every,

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { indexObjects } from "../../../../../src/core/graph/model/object-set.ts";
 import { findStructureEdges } from "../../../../../src/core/graph/structure/edges.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
-import type { PodTemplates } from "../../../../../src/core/references/pod-specs.ts";
+import type { PodTemplates } from "../../../../../src/core/references/pod-references.ts";
 import { briefEdge, graphObject } from "../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 

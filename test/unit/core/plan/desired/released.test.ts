@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { valueAt } from "../../../../../src/core/object/json.ts";
 import { kindKey } from "../../../../../src/core/object/object-id.ts";
-import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
+import type { IgnoreRule } from "../../../../../src/core/released/released-path.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { learnOutcomes } from "../../../../support/plan/full-pass.ts";

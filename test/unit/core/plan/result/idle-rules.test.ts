@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { AllowRule } from "../../../../../src/core/ownership/rules/allow-rules.ts";
-import type { IgnoreRule } from "../../../../../src/core/released/ignore-rule.ts";
+import type { IgnoreRule } from "../../../../../src/core/released/released-path.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
