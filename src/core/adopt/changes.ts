@@ -163,3 +163,8 @@ function isWithin(part: Json, whole: Json): boolean {
   }
   return isJsonEqual(part, whole);
 }
+
+/** The wish for a value, whatever Git said before. */
+export function wishFor(path: FieldPath, live: Json | undefined): Wish {
+  return { path, live, desired: undefined, isAddition: false };
+}

@@ -95,7 +95,7 @@ function editPart(
   const open = openAgain(text, budget);
   const manifests = part.manifests ?? readManifests(path, text, budget);
   if (open === undefined || manifests === undefined) {
-    return { text, outcomes: new Map(wishes.map((wish) => [wish, unsafe()])) };
+    return { text, outcomes: new Map(wishes.map((wish) => [wish, UNSAFE])) };
   }
   const placed = wishes.flatMap((each): (PlacedWish & { readonly each: FileWish })[] => {
     const { line, column } = each.place;
@@ -113,13 +113,11 @@ function editPart(
   return { text: edited.open.text, outcomes: new Map(outcomes) };
 }
 
+const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
+
 /** What was not to be edited stays so. */
 function undone(told: FileOutcome): FileOutcome {
-  return told.outcome === "edited" ? unsafe() : told;
-}
-
-function unsafe(): FileOutcome {
-  return { outcome: "no-safe-edit", line: 1 };
+  return told.outcome === "edited" ? UNSAFE : told;
 }
 
 /** Whether a file has the same objects, and says of each but the touched ones what it said. */

@@ -5,7 +5,7 @@ import { EMPTY_SET, leavesOf, ownsPath } from "../ownership/fields/field-set.ts"
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
-import { resolvePath, setsPath, valueIn } from "../ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "../ownership/fields/resolution.ts";
 import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import { type DriftScene, type FoundDrift, isReleased, ownersOf } from "./context.ts";
@@ -116,13 +116,9 @@ function orderOf(list: Json | undefined, shape: MergeShape | undefined): readonl
 
 function asChange(difference: Difference, intent: JsonObject): Change {
   const { path, before, after } = difference;
-  const wanted = resolvePath(intent, path);
-  return {
-    path,
-    class: classOf(before, after),
-    live: before,
-    desired: wanted.kind === "found" ? wanted.value : after,
-  };
+  const wanted = valueIn(intent, path);
+  const desired = wanted === undefined ? after : wanted;
+  return { path, class: classOf(before, after), live: before, desired };
 }
 
 /** What an apply would take away although nobody else's entry shows it as an addition is an addition that is ours by now. */
@@ -167,10 +163,8 @@ function takenOver(scene: DriftScene): readonly Change[] {
       .map((path) => [formatPath(path), path]),
   );
   return [...paths.values()].flatMap((path): readonly Change[] => {
-    const live = resolvePath(scene.input.live, path);
-    return live.kind === "found"
-      ? [{ path, class: "changed", live: live.value, desired: undefined }]
-      : [];
+    const live = valueIn(scene.input.live, path);
+    return live === undefined ? [] : [{ path, class: "changed", live, desired: undefined }];
   });
 }
 

@@ -34,7 +34,7 @@ interface ValueEdit {
   /** What stands there since; `undefined`: nothing. */
   readonly after: Json | undefined;
   /** Whose write it was, where that write shows it. */
-  readonly writer: Pick<ManagerEntry, "manager" | "operation" | "time"> | undefined;
+  readonly writer: AtomicEdit["writer"] | undefined;
 }
 
 /** What was seen of an object up to one version of it: of a later one it says nothing, for another write may lie between. */

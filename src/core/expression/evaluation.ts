@@ -89,7 +89,8 @@ function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
 /** Texts, numbers and truths compare with their own kind only; only numbers have an order. */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
   if (operator === "contains") return contains(left, right);
-  if (!isPlain(left) || typeof left !== typeof right) return "unknown";
+  if (left === undefined || typeof left === "object" || typeof left !== typeof right)
+    return "unknown";
   if (operator === "==") return truthOf(left === right);
   if (operator === "!=") return truthOf(left !== right);
   if (typeof left !== "number" || typeof right !== "number") return "unknown";
@@ -99,10 +100,6 @@ function compare(operator: Comparator, left: Json | undefined, right: Json | und
 function contains(whole: Json | undefined, part: Json | undefined): Truth {
   if (typeof part !== "string") return "unknown";
   return typeof whole === "string" || isJsonList(whole) ? truthOf(whole.includes(part)) : "unknown";
-}
-
-function isPlain(value: Json | undefined): value is string | number | boolean {
-  return typeof value === "string" || typeof value === "number" || typeof value === "boolean";
 }
 
 function isInOrder(operator: "<" | "<=" | ">" | ">=", left: number, right: number): boolean {

@@ -33,15 +33,9 @@ export function findEdges(set: ObjectSet, catalogue: Catalogue): Pick<Graph, "wa
     ...findPodSetupEdges(set),
   ];
   const users = findUserEdges(set);
+  const overridden = new Set([...users.after, ...users.off].map(pairOf));
   return {
-    ...(users.waves.size === 0
-      ? {}
-      : {
-          waves: {
-            byObject: users.waves,
-            overridden: new Set([...users.after, ...users.off].map(pairOf)),
-          },
-        }),
+    ...(users.waves.size === 0 ? {} : { waves: { byObject: users.waves, overridden } }),
     edges: mergeEdges([...chooseBuiltIn(builtIn, users), ...chooseField(users), ...users.after]),
     problems: [
       ...associations.flatMap(({ object, problems }) =>

@@ -165,11 +165,7 @@ function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
 }
 
 function compareRank(a: ReportEntry, b: ReportEntry): number {
-  return rankOf(a) - rankOf(b) || compareNewest(a, b);
-}
-
-function rankOf({ state }: ReportEntry): number {
-  return state === "open" ? 0 : 1;
+  return Number(b.state === "open") - Number(a.state === "open") || compareNewest(a, b);
 }
 
 function ignoredTable(ignored: readonly DriftStatus[]): MarkdownTable {

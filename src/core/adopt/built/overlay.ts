@@ -11,7 +11,7 @@ import {
   textsAt,
   valueAt,
 } from "../../object/json.ts";
-import { findChange, nest } from "../changes.ts";
+import { findChange, nest, wishFor } from "../changes.ts";
 import { openText } from "../text/document.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 import { type FieldGoal, type Image, imagesOf } from "./proof.ts";
@@ -50,7 +50,9 @@ export function* overlayEdits(
   for (const change of changedEntries(goal, root)) yield* editSource(overlay, change);
   yield* patchEdits(overlay, ownFiles, (document) => changedField(goal, document));
   for (const change of newEntries(goal, root)) yield* editSource(overlay, change);
-  yield* patchEdits(overlay, ownFiles, (document) => addedField(goal, document));
+  yield* patchEdits(overlay, ownFiles, (document) =>
+    documentChanges(goal, document, mergeValueOf(goal)),
+  );
   for (const change of newPatches(goal, root)) yield* editSource(overlay, change);
 }
 
@@ -61,17 +63,11 @@ function rootOf(file: SourceText): Json {
 function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
   const images = imagesOf(goal);
   if (images !== undefined) {
-    return listAt(root, "images").flatMap((entry, index) =>
-      isJsonObject(entry) && (entry["newName"] ?? entry["name"]) === images.from.name
-        ? [
-            {
-              kind: "set",
-              steps: ["images", index],
-              value: withImage(entry, images.from, images.to),
-            },
-          ]
-        : [],
-    );
+    return listAt(root, "images").flatMap((entry, index): TextChange[] => {
+      if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name)
+        return [];
+      return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
+    });
   }
   if (!isReplicaCount(goal)) return changedLiterals(goal, root);
   return listAt(root, "replicas").flatMap((entry, index) =>
@@ -87,29 +83,23 @@ function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
   return listAt(root, "configMapGenerator").flatMap((entry, index) => {
     const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
-    return literal >= 0 && mayName(goal, textAt(entry, "name"))
-      ? [
-          {
-            kind: "set",
-            steps: ["configMapGenerator", index, "literals", literal],
-            value: `${key}=${live}`,
-          },
-        ]
-      : [];
+    if (literal < 0 || !mayName(goal, textAt(entry, "name"))) return [];
+    const steps = ["configMapGenerator", index, "literals", literal];
+    return [{ kind: "set", steps, value: `${key}=${live}` }];
   });
 }
 
 function newEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
   const images = imagesOf(goal);
   if (images !== undefined) {
-    return [append(root, "images", withImage({ name: images.from.name }, images.from, images.to))];
+    return [append(root, "images", withImage({ name: images.from.name }, images))];
   }
   return isReplicaCount(goal)
     ? [append(root, "replicas", { name: baseNameOf(goal, root), count: goal.live ?? null })]
     : [];
 }
 
-function withImage(entry: JsonObject, from: Image, to: Image): JsonObject {
+function withImage(entry: JsonObject, { from, to }: Record<"from" | "to", Image>): JsonObject {
   const version =
     from.tag === to.tag && from.digest === to.digest ? {} : { newTag: to.tag, digest: to.digest };
   const fields = { ...entry, ...(from.name === to.name ? {} : { newName: to.name }), ...version };
@@ -159,10 +149,6 @@ function changedField(goal: FieldGoal, document: Json): readonly TextChange[] {
   );
 }
 
-function addedField(goal: FieldGoal, document: Json): readonly TextChange[] {
-  return documentChanges(goal, document, mergeValueOf(goal));
-}
-
 function documentChanges(
   goal: FieldGoal,
   document: Json,
@@ -174,12 +160,7 @@ function documentChanges(
   ) {
     return [];
   }
-  const change = findChange(document, [], {
-    path: goal.path,
-    live,
-    desired: undefined,
-    isAddition: false,
-  });
+  const change = findChange(document, [], wishFor(goal.path, live));
   return typeof change === "string" ? [] : [change];
 }
 

@@ -5,7 +5,7 @@ import { isJsonEqual, type Json, type Step, valueAt } from "../../object/json.ts
 import { type ObjectId, objectKey } from "../../object/object-id.ts";
 import type { FieldPath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
-import { findChange } from "../changes.ts";
+import { findChange, wishFor } from "../changes.ts";
 import { followPath, parsePath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 
@@ -72,7 +72,7 @@ export function judgeRender<D extends AdoptableDrift>(
     const key = objectKey(goal.object.id);
     const body = expected.get(key) ?? null;
     // An earlier change may have moved the items of a list.
-    const change = findChange(body, [], { ...goal, desired: undefined, isAddition: false });
+    const change = findChange(body, [], wishFor(goal.path, goal.live));
     if (typeof change === "string") continue;
     const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expected.set(key, withoutEmpty(withChange(body, change), parent));

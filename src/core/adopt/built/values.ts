@@ -8,7 +8,7 @@ import {
   valueAt,
 } from "../../object/json.ts";
 import { formatPath } from "../../ownership/fields/path.ts";
-import { findChange } from "../changes.ts";
+import { findChange, wishFor } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 import { type FieldGoal, imagesOf } from "./proof.ts";
@@ -124,21 +124,11 @@ function blockChanges(
       !isEmptyValue(node.value) &&
       isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
     if (!isNamedAlike && !isCopy) return [];
-    const change = findChange(merged, node.steps, {
-      path: path.slice(depth + 1),
-      live,
-      desired: undefined,
-      isAddition: false,
-    });
-    return typeof change === "string" ||
-      !isSameShape(node.value, withChangeAt(merged, change, node))
-      ? []
-      : [change];
+    const change = findChange(merged, node.steps, wishFor(path.slice(depth + 1), live));
+    if (typeof change === "string") return [];
+    const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
+    return isSameShape(node.value, changed) ? [change] : [];
   });
-}
-
-function withChangeAt(merged: Json, change: TextChange, { steps }: ValueNode): Json {
-  return valueAt(withChange(merged, change), ...steps) ?? null;
 }
 
 function isSameShape(one: Json, other: Json): boolean {

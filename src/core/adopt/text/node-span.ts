@@ -2,6 +2,7 @@ import {
   type CST,
   isAlias,
   isMap,
+  isNode,
   isScalar,
   isSeq,
   Scalar,
@@ -76,7 +77,7 @@ export function isBlockCollection(node: unknown): node is YAMLMap | YAMLSeq {
 
 /** The range of what is written, `undefined` for a null of which nothing is. */
 export function spanOf(text: string, node: unknown): Span | undefined {
-  if (!(isScalar(node) || isAlias(node) || isMap(node) || isSeq(node))) return undefined;
+  if (!isNode(node)) return undefined;
   const [start, end] = node.range ?? [0, 0];
   if (start === end) return undefined;
   if (isBlockScalar(node)) return { start, end: beforeBreak(text, end) };
@@ -122,7 +123,7 @@ export function itemStart(seq: YAMLSeq, index: number): number | undefined {
   const { before = [] } = itemsOf(seq)[index] ?? {};
   const lead = before.find(({ type }) => LEADS.has(type));
   const node = seq.items[index];
-  const range = isScalar(node) || isAlias(node) || isMap(node) || isSeq(node) ? node.range : null;
+  const range = isNode(node) ? node.range : null;
   return lead?.offset ?? range?.[0];
 }
 
@@ -184,20 +185,15 @@ function isMergeKey(key: unknown): boolean {
   return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
 }
 
-function heldBelow({ node, isInFlow }: Held, step: Step): Held | undefined {
+function heldBelow(held: Held, step: Step): Held | undefined {
+  const { node } = held;
+  const isInFlow = held.isInFlow || isFlow(node);
   if (isMap(node)) {
     const index = indexOfKey(node, step);
     const pair = node.items[index];
     if (pair === undefined) return undefined;
-    const written = membersOf(node)[index];
-    return { node: pair.value, written, isInFlow: isInFlow || node.flow === true, parent: node };
+    return { node: pair.value, written: membersOf(node)[index], isInFlow, parent: node };
   }
   if (!isSeq(node) || typeof step !== "number" || step >= node.items.length) return undefined;
-  const written = itemsOf(node)[step];
-  return {
-    node: node.items[step],
-    written,
-    isInFlow: isInFlow || node.flow === true,
-    parent: node,
-  };
+  return { node: node.items[step], written: itemsOf(node)[step], isInFlow, parent: node };
 }

@@ -100,7 +100,8 @@ export function checkForgeApi(text: string): Checked<string> {
 /** `owner/name`; at GitLab with groups before it. */
 export function checkForgeRepository(text: string): Checked<string> {
   const parts = text.split("/");
-  const isPath = parts.length >= 2 && parts.length <= PARTS_MAX && parts.every(isPart);
+  const isPath =
+    parts.length >= 2 && parts.length <= PARTS_MAX && parts.every((part) => PART.test(part));
   if (isPath && !text.endsWith(".git")) return { ok: true, value: text };
   return invalid(
     "is not a valid repository path",
@@ -115,10 +116,6 @@ export function checkForgeLabel(text: string): Checked<string> {
     "is not a valid label",
     "a name of 1 to 50 characters, without commas or leading or trailing spaces",
   );
-}
-
-function isPart(part: string): boolean {
-  return PART.test(part);
 }
 
 function complain(what: string): Checked<string> {

@@ -28,7 +28,7 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
  * `in-budget`: taken back each time, at full speed. `contested`: more slowly. `stopped`: not until it was quiet for a window. `quiet`:
  * contested before, and left alone since. `again`: contested before, and within a new budget since. `left`: nobody takes it back.
  */
-export type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "left";
+type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "left";
 
 /** Why places are not taken back any more, in words, by path; an empty path is all of the object. */
 export type LeftPlaces = ReadonlyMap<string, string>;

@@ -9,11 +9,12 @@ import { type AnnotationFault, annotationProblem, readAnnotation } from "./annot
 const UNQUOTED = '; quote "off", because YAML reads it as false otherwise';
 
 /** What the annotations of ours say that say one of a few words. */
-const WORDS: readonly { readonly key: string; readonly words: readonly string[] }[] = [
-  { key: CONTROL_KEYS.mode, words: MODES },
-  { key: CONTROL_KEYS.restart, words: ["on", "off"] },
-  { key: CONTROL_KEYS.recreate, words: ["allowed"] },
-  { key: CONTROL_KEYS.prune, words: ["disabled"] },
+const FAULTS: readonly { readonly key: string; readonly faultOf: FaultOf }[] = [
+  { key: CONTROL_KEYS.mode, faultOf: (text) => findFault(text, MODES) },
+  { key: CONTROL_KEYS.restart, faultOf: (text) => findFault(text, ["on", "off"]) },
+  { key: CONTROL_KEYS.recreate, faultOf: (text) => findFault(text, ["allowed"]) },
+  { key: CONTROL_KEYS.prune, faultOf: (text) => findFault(text, ["disabled"]) },
+  { key: CONTROL_KEYS.takeOver, faultOf: findNameFault },
 ];
 
 /** The name of a stack, or of the ApplySet of another tool: a label's value. */
@@ -35,14 +36,6 @@ export function findWordFaults({ objects }: ObjectSet): readonly ObjectProblem[]
 
 /** What is wrong with the text of an annotation; it is `undefined` for what is no text. */
 type FaultOf = (text: string | undefined) => AnnotationFault | undefined;
-
-const FAULTS: readonly { readonly key: string; readonly faultOf: FaultOf }[] = [
-  ...WORDS.map(({ key, words }) => ({
-    key,
-    faultOf: (text: string | undefined) => findFault(text, words),
-  })),
-  { key: CONTROL_KEYS.takeOver, faultOf: findNameFault },
-];
 
 function findFault(
   text: string | undefined,

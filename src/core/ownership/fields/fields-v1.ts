@@ -1,4 +1,4 @@
-import { isJsonObject, type Json, type JsonObject } from "../../object/json.ts";
+import { isJsonObject, type Json, type JsonObject, valueAt } from "../../object/json.ts";
 import {
   EMPTY_SET,
   type FieldNode,
@@ -42,7 +42,7 @@ function parseMembers(
     const children = parseFieldSet(below, depthLeft - 1);
     if (!children.ok) return children;
     // As the server reads it: a node with nothing known below it is a leaf.
-    const isMember = isEmptySet(children.value) || hasDot(below);
+    const isMember = isEmptySet(children.value) || valueAt(below, ".") !== undefined;
     addNode(nodes, read.text, { element: read.element, isMember, children: children.value });
   }
   return nodes.size === 0 ? NOTHING : { ok: true, value: { nodes } };
@@ -52,10 +52,6 @@ const NOTHING: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
 /** `.` speaks of the node that holds it. */
 const SKIPPED: ReadElement = { kind: "unknown" };
-
-function hasDot(value: Json): boolean {
-  return isJsonObject(value) && Object.hasOwn(value, ".");
-}
 
 /** Two spellings of one element (keys in another order) are one node. */
 function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {

@@ -4,7 +4,13 @@ import { notObservedText } from "../observed-generation.ts";
 import type { Party } from "../party.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
-import { isInRange, isOpenUpwards, isOutOfRange, parseVersion } from "../versions/version.ts";
+import {
+  isInRange,
+  isOpenUpwards,
+  isOutOfRange,
+  parseVersion,
+  parseVersions,
+} from "../versions/version.ts";
 import type { EdgeEnd } from "./edge-end.ts";
 import { checkExternal } from "./external.ts";
 import {
@@ -116,9 +122,7 @@ function isOutside(text: string, range: string): boolean {
 }
 
 function findPartlyInRange(texts: readonly string[], range: string): string | undefined {
-  const bare = texts
-    .flatMap((text) => parseVersion(text) ?? [])
-    .find((each) => !isInRange(each, range));
+  const bare = parseVersions(texts).find((each) => !isInRange(each, range));
   return bare && `only some versions of ${bare.text} are in the range; use a more specific version`;
 }
 

@@ -7,7 +7,13 @@ import type { Party } from "../party.ts";
 import type { RolloutReading } from "../reading.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 import { readVersions, type VersionOptions, type VersionReading } from "../versions/running.ts";
-import { compareVersions, isSameVersion, parseVersion, type Version } from "../versions/version.ts";
+import {
+  compareVersions,
+  isSameVersion,
+  parseVersion,
+  parseVersions,
+  type Version,
+} from "../versions/version.ts";
 
 /** Whether a target is there and stays there. One that this pass has just created counts as there. */
 export function assessPresence(party: Party): Verdict {
@@ -95,9 +101,7 @@ function assessVersions(reading: RolloutReading, options: VersionOptions): Verdi
 
 /** What is known to differ is said before what is not known: only the latter can be allowed. */
 function assessDistance(others: readonly string[], wanted: Version): Verdict {
-  const byVersion = others
-    .flatMap((text) => parseVersion(text) ?? [])
-    .toSorted((a, b) => compareVersions(a, b, "full"));
+  const byVersion = parseVersions(others).toSorted((a, b) => compareVersions(a, b, "full"));
   const [lowest, highest] = [byVersion[0], byVersion.at(-1)];
   if (lowest !== undefined && compareVersions(lowest, wanted, "full") < 0) {
     return waiting("VersionBehind", lowest.text);

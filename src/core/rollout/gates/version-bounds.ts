@@ -8,6 +8,7 @@ import {
   isSameVersion,
   lowestOf,
   parseVersion,
+  parseVersions,
   type Version,
 } from "../versions/version.ts";
 
@@ -47,7 +48,7 @@ export function ceilOf(party: Party, options: VersionOptions): Bound {
 
 /** The versions of an object that are known for sure; there may be others. Empty when nothing is there. */
 export function knownVersions(party: Party, options: VersionOptions): readonly Version[] {
-  return textsOf(party, options).flatMap((text) => parseVersion(text) ?? []);
+  return parseVersions(textsOf(party, options));
 }
 
 /**
@@ -60,7 +61,7 @@ export function surelyHighest(party: Party, options: VersionOptions): Version | 
   const texts = isOfStatus
     ? [versions.declared, sentVersion(party, options.paths)]
     : textsOf(party, options);
-  return highestOf(texts.flatMap((text) => parseVersion(text) ?? []));
+  return highestOf(parseVersions(texts));
 }
 
 /** Running and live spec; and what was sent after the reading was made. */
@@ -94,7 +95,7 @@ function boundOf(
   if (strange !== undefined) {
     return { kind: "unknown", detail: `${strange} is not a valid version` };
   }
-  const version = choose(texts.flatMap((text) => parseVersion(text) ?? []));
+  const version = choose(parseVersions(texts));
   return version === undefined
     ? { kind: "unknown", detail: "it declares no version" }
     : { kind: "version", version };

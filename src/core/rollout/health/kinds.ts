@@ -88,14 +88,9 @@ function assessClaim(reading: RolloutReading): Verdict {
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
   if (phase === "Pending" && waitsForFirstPod(reading)) return OK;
   if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
-  return firstShut([
-    assessResize(object),
-    ...CHANGING.map((type) =>
-      conditionStatus(object, type) === "True"
-        ? waiting("RollingOut", conditionText(object, type))
-        : OK,
-    ),
-  ]);
+  const change = CHANGING.find((type) => conditionStatus(object, type) === "True");
+  const changing = change === undefined ? OK : waiting("RollingOut", conditionText(object, change));
+  return firstShut([assessResize(object), changing]);
 }
 
 /** What the storage says of a resize by resource: `NodeResizeInfeasible` and the like are final. */
@@ -182,7 +177,8 @@ const ASKS_FOR_CA = [
 function assessInjection({ object }: RolloutReading): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
   const asking = ASKS_FOR_CA.find((key) => Object.hasOwn(annotations, key));
-  if (asking === undefined || callsOf(object).every(hasBundle)) return OK;
+  const isInjected = callsOf(object).every((call) => (textAt(call, "caBundle") ?? "") !== "");
+  if (asking === undefined || isInjected) return OK;
   return waiting("NotReady", `the CA bundle requested by annotation ${asking} is not injected yet`);
 }
 
@@ -191,10 +187,6 @@ function callsOf(body: JsonObject): readonly Json[] {
   const webhooks = listAt(body, "webhooks").map((each) => objectAt(each, "clientConfig") ?? {});
   const spec = objectAt(body, "spec");
   return spec === undefined ? webhooks : [...webhooks, spec];
-}
-
-function hasBundle(call: Json): boolean {
-  return (textAt(call, "caBundle") ?? "") !== "";
 }
 
 /**
@@ -258,12 +250,7 @@ function assessDisruptionBudget({ object }: RolloutReading): Verdict {
 
 /** `autoscaling/v1` has no `status.conditions`; the API server puts them into an annotation. */
 function withAnnotatedConditions(object: JsonObject): JsonObject {
-  const text = textAt(
-    object,
-    "metadata",
-    "annotations",
-    "autoscaling.alpha.kubernetes.io/conditions",
-  );
+  const text = annotationOf(object, "autoscaling.alpha.kubernetes.io/conditions");
   if (text === undefined || textAt(object, "apiVersion") !== "autoscaling/v1") return object;
   const conditions = parseJson(text);
   return isJsonList(conditions) ? { ...object, status: { conditions } } : object;

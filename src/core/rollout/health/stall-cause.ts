@@ -62,20 +62,15 @@ function waitingReason(containerStatus: Json): string {
 
 function schedulingFailureOf(pod: JsonObject): StallCause | undefined {
   if (conditionStatus(pod, "PodScheduled") !== "False") return undefined;
-  const condition = conditionOf(pod, "PodScheduled");
-  return {
-    pod: idOf(pod).name,
-    reason: textAt(condition, "reason") ?? "Unschedulable",
-    message: textAt(condition, "message") ?? "",
-  };
+  return causeOf(conditionOf(pod, "PodScheduled"), idOf(pod).name, "Unschedulable");
 }
 
 function creationFailureOf(body: JsonObject | undefined): StallCause | undefined {
   if (body === undefined || conditionStatus(body, "ReplicaFailure") !== "True") return undefined;
-  const condition = conditionOf(body, "ReplicaFailure");
-  return {
-    pod: "",
-    reason: textAt(condition, "reason") ?? "ReplicaFailure",
-    message: textAt(condition, "message") ?? "",
-  };
+  return causeOf(conditionOf(body, "ReplicaFailure"), "", "ReplicaFailure");
+}
+
+function causeOf(condition: Json | undefined, pod: string, usualReason: string): StallCause {
+  const reason = textAt(condition, "reason") ?? usualReason;
+  return { pod, reason, message: textAt(condition, "message") ?? "" };
 }

@@ -19,7 +19,7 @@ import { idOf } from "../../object/live-object.ts";
 import { isObserved } from "../observed-generation.ts";
 import { ownPods } from "../pods/owned.ts";
 import type { RolloutReading } from "../reading.ts";
-import { compareVersions, lowestOf, parseVersion } from "./version.ts";
+import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 
 export interface VersionOptions {
   readonly paths: VersionPaths;
@@ -124,7 +124,7 @@ function isSettledAtNothing(reading: RolloutReading, paths: VersionPaths): boole
 }
 
 function isBehind(reported: string | undefined, podTexts: readonly string[]): boolean {
-  const pods = podTexts.flatMap((text) => parseVersion(text) ?? []);
+  const pods = parseVersions(podTexts);
   const lowestPod = pods.length === podTexts.length ? lowestOf(pods) : undefined;
   const status = parseVersion(reported);
   if (lowestPod === undefined || status === undefined) return false;

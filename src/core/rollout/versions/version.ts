@@ -60,6 +60,11 @@ export function parseVersion(text = ""): Version | undefined {
   };
 }
 
+/** Those of the texts that are versions. */
+export function parseVersions(texts: readonly (string | undefined)[]): readonly Version[] {
+  return texts.flatMap((text) => parseVersion(text) ?? []);
+}
+
 function splitSuffix(
   suffix: string,
 ): { readonly prerelease: string; readonly variant: string } | undefined {

@@ -64,7 +64,9 @@ export function readSigns(reading: RolloutReading): readonly Sign[] {
     // The pods of a task are ready long before it ends.
     ...counts.filter(({ meaning }) => meaning !== "ready" || !isTask(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
-    ...readStaleness(reading),
+    // Signs that the rest of the status is about an earlier spec.
+    ...readGenerations(reading),
+    ...readVersions(reading),
   ];
   if (signs.length > 0 || isTask(kind)) return signs;
   // Where the object says nothing about itself, its parts speak for it if they all agree.
@@ -113,11 +115,6 @@ const NESTED_GENERATIONS = ["observed", "reconciled"];
 
 const TARGET_VERSIONS = ["targetVersion", "desiredVersion"];
 const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
-
-/** Signs that the rest of the status is about an earlier spec. */
-function readStaleness(reading: RolloutReading): readonly Sign[] {
-  return [...readGenerations(reading), ...readVersions(reading)];
-}
 
 /** Without a status subresource, writing a generation would outdate it. */
 function readGenerations({ object, facts }: RolloutReading): readonly Sign[] {
