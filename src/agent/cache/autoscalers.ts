@@ -11,8 +11,11 @@ import {
   versionOf,
 } from "../../core/object/object-id.ts";
 import type { Look } from "../../core/plan/model/look.ts";
-import { AUTOSCALERS, autoscalerKindsOf } from "../../core/released/autoscalers.ts";
-import { autoscalerEntries } from "../../core/released/scaling-policies.ts";
+import {
+  AUTOSCALERS,
+  autoscalerEntries,
+  autoscalerKindsOf,
+} from "../../core/released/autoscalers.ts";
 import type { KindFacts } from "../../core/rollout/reading.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";

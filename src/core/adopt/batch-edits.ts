@@ -12,7 +12,7 @@ import {
 } from "./reading-budget.ts";
 import type { OpenDocument, OpenText } from "./text/document.ts";
 import { changesTogether } from "./text/edits.ts";
-import { spanOf, traceNode } from "./text/node-span.ts";
+import { spanOf, traceNode } from "./text/nodes.ts";
 import { piecesOf, type TextChange, withChanges } from "./text/text-change.ts";
 import { type Splice, spliced } from "./text/text-lines.ts";
 

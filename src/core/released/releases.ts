@@ -16,10 +16,9 @@ import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
-import type { Scaler } from "./autoscalers.ts";
+import { findGovernedPaths, type Scaler } from "./autoscalers.ts";
 import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
 import { type IgnoreRule, nameIgnoreRule, type ReleasedPath } from "./released-path.ts";
-import { findGovernedPaths } from "./scaling-policies.ts";
 
 /** What decides which paths are released. */
 export interface ReleaseGrounds {

@@ -1,7 +1,7 @@
 import { Composer, type Document, isMap, isSeq, LineCounter, Parser, type YAMLMap } from "yaml";
 import { convertYaml } from "../../manifest/yaml/conversion.ts";
 import type { Json } from "../../object/json.ts";
-import { columnOfMembers, isBlockCollection } from "./node-span.ts";
+import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
 /** One document of a text, with what each value says and the tokens that it was written with. */
 export interface OpenDocument {

@@ -2,7 +2,7 @@ import { isMap, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
 import { isJsonObject, valueAt } from "../../object/json.ts";
 import type { OpenDocument, OpenText } from "./document.ts";
 import { addItem, addMember, removeMember, removeOnlyInFlow, reorderItems } from "./members.ts";
-import { hasTag, indexOfKey, type Traced, traceNode } from "./node-span.ts";
+import { hasTag, indexOfKey, type Traced, traceNode } from "./nodes.ts";
 import { overrideAlias, replaceNode } from "./replacement.ts";
 import { type TextChange, withChange } from "./text-change.ts";
 import { type Splice, spliced } from "./text-lines.ts";

@@ -13,7 +13,7 @@ import {
   type Span,
   spanOf,
   startOf,
-} from "./node-span.ts";
+} from "./nodes.ts";
 import {
   flowWishOf,
   isBlock,

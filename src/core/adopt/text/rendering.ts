@@ -1,7 +1,7 @@
 import { parseScalar } from "../../manifest/yaml/scalars.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import type { OpenText } from "./document.ts";
-import { spanOf } from "./node-span.ts";
+import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
 /** Lines that begin in the column of their parent's children. */

@@ -10,7 +10,7 @@ import {
   leadEnd,
   type Span,
   spanOf,
-} from "./node-span.ts";
+} from "./nodes.ts";
 import {
   flowWishOf,
   isBlock,
