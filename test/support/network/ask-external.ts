@@ -62,7 +62,7 @@ export async function fetchNamed({ ca, port }: VersionServer, name: string): Pro
   try {
     const access = { url, authorization: "Basic eDp5", ca };
     const endpoint = { kind: ELASTICSEARCH, path: "/", version: "version.number" };
-    const answer = await fetchVersion({ access, endpoint, addresses, signal });
+    const answer = await fetchVersion(access, endpoint, addresses, signal);
     return answer.kind === "version" ? answer.version : faultOf(answer);
   } catch (error) {
     return nameFault(error) ?? String(error);
