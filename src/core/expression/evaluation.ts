@@ -89,8 +89,9 @@ function join(truths: readonly Truth[], settling: "true" | "false"): Truth {
 /** Texts, numbers and truths compare with their own kind only; only numbers have an order. */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
   if (operator === "contains") return contains(left, right);
-  if (left === undefined || typeof left === "object" || typeof left !== typeof right)
+  if (left === undefined || typeof left === "object" || typeof left !== typeof right) {
     return "unknown";
+  }
   if (operator === "==") return truthOf(left === right);
   if (operator === "!=") return truthOf(left !== right);
   if (typeof left !== "number" || typeof right !== "number") return "unknown";

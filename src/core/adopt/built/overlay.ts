@@ -64,8 +64,9 @@ function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
   const images = imagesOf(goal);
   if (images !== undefined) {
     return listAt(root, "images").flatMap((entry, index): TextChange[] => {
-      if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name)
+      if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name) {
         return [];
+      }
       return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
     });
   }
