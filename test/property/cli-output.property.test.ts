@@ -1,5 +1,4 @@
 import * as fc from "fast-check";
-import stringWidth from "string-width";
 import { expect, test } from "vitest";
 import { parseArguments } from "../../src/cli/arguments/parser.ts";
 import { renderJson } from "../../src/cli/output/document.ts";
@@ -8,7 +7,7 @@ import { progressFrame } from "../../src/cli/progress/frame.ts";
 import { progressLines } from "../../src/cli/progress/lines.ts";
 import { renderPlan } from "../../src/cli/status/plan.ts";
 import { renderStatus } from "../../src/cli/status/report.ts";
-import { fitLine } from "../../src/cli/terminal/fit.ts";
+import { fitLine, textWidth } from "../../src/cli/terminal/fit.ts";
 import { type Line, paintLine, type Span } from "../../src/cli/terminal/line.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
 import { redactAgain } from "../../src/core/documents/redaction.ts";
@@ -152,7 +151,7 @@ test("a fitted line is never wider than the room, and whole when it fits", () =>
     fc.property(fc.array(span, { maxLength: 4 }), fc.nat(40), (line: Line, columns) => {
       const fitted = paintLine(fitLine(line, columns), PLAIN);
       const whole = paintLine(line, PLAIN);
-      expect(stringWidth(fitted)).toBeLessThanOrEqual(columns);
+      expect(textWidth(fitted)).toBeLessThanOrEqual(columns);
       expect(fitted === whole || fitted.endsWith("…") || columns === 0).toBe(true);
     }),
   );
@@ -165,7 +164,7 @@ test("a frame keeps within the terminal", () => {
       const frame = progressFrame(stacks, { ...view, columns, rows });
       expect(frame.length).toBeLessThanOrEqual(Math.max(1, rows - 1));
       for (const line of frame) {
-        expect(stringWidth(line)).toBeLessThanOrEqual(Math.max(1, columns - 1));
+        expect(textWidth(line)).toBeLessThanOrEqual(Math.max(1, columns - 1));
       }
     }),
   );

@@ -1,15 +1,14 @@
-import stringWidth from "string-width";
 import { type Line, printable, type Span } from "./line.ts";
 
 /** The line in at most that many columns, ending in `…` where it was cut. */
 export function fitLine(line: Line, columns: number): Line {
   const texts = line.map((span) => printable(textOf(span)));
-  if (texts.reduce((sum, text) => sum + stringWidth(text), 0) <= columns) return line;
+  if (texts.reduce((sum, text) => sum + textWidth(text), 0) <= columns) return line;
   let left = columns - 1;
   const kept: Span[] = [];
   for (const [index, span] of line.entries()) {
     const text = startOf(texts[index] ?? "", left);
-    left = text === texts[index] ? left - stringWidth(text) : 0;
+    left = text === texts[index] ? left - textWidth(text) : 0;
     if (text !== "") kept.push(typeof span === "string" ? text : { ...span, text });
   }
   return columns < 1 ? [] : [...kept, "…"];
@@ -20,10 +19,11 @@ function textOf(span: Span): string {
 }
 
 function startOf(text: string, columns: number): string {
+  let left = columns;
   let start = "";
   for (const character of text) {
-    // Widths do not add up by code point: a mark or joiner changes the character before it.
-    if (stringWidth(start + character) > columns) break;
+    left -= characterWidth(character);
+    if (left < 0) return start;
     start += character;
   }
   return start;
@@ -34,7 +34,7 @@ export function wrapText(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   for (const word of text.split(" ")) {
     const last = lines.at(-1);
-    if (last !== undefined && stringWidth(last) + 1 + stringWidth(word) <= columns) {
+    if (last !== undefined && textWidth(last) + 1 + textWidth(word) <= columns) {
       lines[lines.length - 1] = `${last} ${word}`;
     } else lines.push(word);
   }
@@ -43,10 +43,21 @@ export function wrapText(text: string, columns: number): readonly string[] {
 
 export function padText(text: string, columns: number): string {
   const shown = printable(text);
-  return shown + " ".repeat(Math.max(0, columns - stringWidth(shown)));
+  return shown + " ".repeat(Math.max(0, columns - textWidth(shown)));
 }
 
 /** The columns that `padText` needs to align these texts. */
 export function widest(texts: readonly string[]): number {
-  return texts.reduce((most, text) => Math.max(most, stringWidth(printable(text))), 0);
+  return texts.reduce((most, text) => Math.max(most, textWidth(printable(text))), 0);
+}
+
+/** An upper bound of the columns that printable text takes. `string-width` is exact, but loading it costs each command 60 ms. */
+export function textWidth(text: string): number {
+  return Array.from(text).reduce((sum, character) => sum + characterWidth(character), 0);
+}
+
+/** @see https://www.unicode.org/reports/tr11/ */
+function characterWidth(character: string): number {
+  const isWide = (character.codePointAt(0) ?? 0) >= 0x11_00 && !/^[\u1e00-\u28ff]$/.test(character);
+  return isWide || /\p{Emoji_Presentation}/u.test(character) ? 2 : 1;
 }

@@ -1,5 +1,6 @@
-import stringWidth from "string-width";
+import { stripVTControlCharacters } from "node:util";
 import { haveSameItems } from "../../core/base/memoize.ts";
+import { textWidth } from "./fit.ts";
 
 /** A terminal as the frame needs it. */
 interface Terminal {
@@ -58,7 +59,7 @@ function linesText(lines: readonly string[]): string {
 /** Lines that were drawn before a window became narrower take more than one row each now. */
 function rowsOf(lines: readonly string[], columns: number): number {
   return lines.reduce((sum, line) => {
-    const width = stringWidth(line);
+    const width = textWidth(stripVTControlCharacters(line));
     return sum + Math.max(1, Math.ceil(width / Math.max(1, columns)));
   }, 0);
 }
