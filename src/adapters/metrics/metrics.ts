@@ -92,7 +92,14 @@ export function createMetrics(): ScrapedMetrics {
 type ContestedLabels = Record<"stack" | "object" | "path" | "manager", string>;
 
 /** @see https://prometheus.io/docs/practices/naming/ */
-function makeInstruments(registry: Registry) {
+function makeInstruments(registry: Registry): {
+  readonly passes: Counter<"stack" | "outcome">;
+  readonly duration: Histogram<"stack">;
+  readonly writes: Counter<"stack" | "verb">;
+  readonly drift: Counter<"stack" | "class" | "action">;
+  readonly objects: Gauge<"stack" | "phase">;
+  readonly contested: Gauge<"stack" | "object" | "path" | "manager">;
+} {
   const registers = [registry];
   return {
     passes: new Counter({

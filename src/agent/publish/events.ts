@@ -111,7 +111,6 @@ function findFreshRestarts(
 
 function newsOf(seen: Seen, name: Naming): readonly News[] {
   const { id } = seen.object;
-
   return [
     heldNews(seen, name),
     stallNews(seen),

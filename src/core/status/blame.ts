@@ -111,7 +111,6 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
   const intent = git?.intent;
   const text = formatPath(path);
   const place = { id, path: text, isSensitive: holdsSecrets(input) };
-
   const wanted = intent === undefined ? undefined : valueIn(intent, path);
   const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
@@ -262,7 +261,6 @@ function findUnownedReleases(
     .places.filter(({ path }) => !ownsPath(owned, path, owned))
     .map(({ path, value: wanted, by }) => {
       const text = formatPath(path);
-
       const place = { id, path: text, isSensitive: holdsSecrets(input) };
       const value = valueIn(live, path);
       return {

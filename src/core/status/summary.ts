@@ -348,7 +348,6 @@ function findUnjudged({ plan, previous }: PassRecord): readonly DriftStatus[] {
     plan.active.flatMap((each) => (each.isUnsettled ? [objectKey(each.ref.id)] : [])),
   );
   if (unsettled.size === 0) return [];
-
   return previous.drift.filter((each) => unsettled.has(each.id) && !isPast(each));
 }
 

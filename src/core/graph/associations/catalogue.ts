@@ -58,12 +58,16 @@ const DEFAULTS = {
  */
 export const resolveCatalogue = memoize(makeCatalogue);
 
-function makeCatalogue(configured: readonly Association[]): Catalogue {
-  const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [
+const indexBuiltIn = memoize((catalogue: typeof CATALOGUE) => {
+  const builtIn = catalogue.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [
     ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
     ...(secrets?.references ?? []).flatMap(expandReference),
   ]);
-  const known = groupBy(builtIn, ({ kind }) => kind);
+  return groupBy(builtIn, ({ kind }) => kind);
+});
+
+function makeCatalogue(configured: readonly Association[]): Catalogue {
+  const known = indexBuiltIn(CATALOGUE);
   const own = groupBy(configured, ({ kind }) => kind);
   const resolved = new Map<string, readonly CatalogueEntry[]>();
   function get(kind: string): readonly CatalogueEntry[] {

@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import { uniqueBy } from "../../base/collections.ts";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { memoize } from "../../base/memoize.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
 import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
@@ -76,6 +77,9 @@ function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | u
   return cases.has(key) || look.members.has(key) ? undefined : findLive(key, look);
 }
 
+/** Every stack asks about the objects of all others. */
+const mayReferOnce = memoize(mayRefer);
+
 /** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
 function findSiblingEdges({ cases, look }: World): readonly Edge[] {
   const { desired, rules, siblings } = look;
@@ -83,11 +87,12 @@ function findSiblingEdges({ cases, look }: World): readonly Edge[] {
     const { associations, readings } = sibling;
     const live: Written[] = [];
     for (const [key, { object }] of readings ?? []) {
-      if (!mayRefer(object, associations) || cases.has(key) || !isOfSibling(object, sibling)) {
+      if (!mayReferOnce(object, associations) || cases.has(key) || !isOfSibling(object, sibling)) {
         continue;
       }
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
+    if (live.length === 0) return [];
     const input = { manifests: desired.manifests, associations };
     return [...findLiveEdges(live, input), ...findDroppedEdges(live, input)];
   });

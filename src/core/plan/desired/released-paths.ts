@@ -29,7 +29,6 @@ export function releaseIntent(
   { live, released }: { readonly live: JsonObject | undefined; readonly released: Released },
 ): ReleasedIntent {
   const whole = buildIntent(manifest, stamp);
-
   if (
     released.paths.length === 0 &&
     released.atomic.length === 0 &&

@@ -40,7 +40,6 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Our field manager, and its earlier names. */
   readonly manager: string;
   readonly renamedFrom: readonly string[];
-
   readonly isPreflighted: boolean;
   /** The pull request offers RBAC and admission webhooks, too. */
   readonly offersRights: boolean;

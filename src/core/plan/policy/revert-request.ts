@@ -43,7 +43,6 @@ export function findRevertRequest(
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
-
   const by = maskCredentials(attribute(findOwners(live, PATH)).manager);
   if (text === "all") return { scope: "all", fault: "", by };
   const others = entries.filter(

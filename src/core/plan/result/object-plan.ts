@@ -126,12 +126,10 @@ function learnLook(
     appliedDigest: appliedDigestOf(lasting) ?? item.memory.appliedDigest,
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.memory.preflight,
-
     ended: rememberEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
     heardRevert: typeof item.request?.scope === "object" ? item.request.scope.manager : "",
     refused: decision.refusal === undefined ? undefined : item.memory.refused,
-
     sourcesChangedAtMs: findChangeTime(item, nowMs),
     notedSources: item.restart.noted,
   };
