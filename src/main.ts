@@ -26,8 +26,7 @@ import {
 } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
-import { ClusterPins } from "./adapters/kubernetes/credentials/cluster-pins.ts";
-import { chooseCredentials } from "./adapters/kubernetes/credentials/source.ts";
+import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
 import { createLog, openLogOutlet } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";

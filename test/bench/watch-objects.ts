@@ -1,5 +1,5 @@
 import { Agent, request } from "undici";
-import { JsonLines } from "../../src/adapters/kubernetes/http/json-lines.ts";
+import { JsonLines } from "../../src/adapters/kubernetes/watch/watch-stream.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../src/core/object/json.ts";
 import type { KubeAddress } from "../support/cluster/kube-client.ts";
 

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { contentKeys } from "../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../src/adapters/digest/digests.ts";
 import { type PassOutcome, Reconciler } from "../../src/agent/reconcile/reconciler.ts";
 import { makeSetup, type StackPorts } from "../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../src/agent/siblings/registry.ts";

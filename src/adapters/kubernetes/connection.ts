@@ -1,3 +1,4 @@
+import { valueAt } from "../../core/object/json.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
@@ -5,15 +6,16 @@ import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
-import type { ClusterPins } from "./credentials/cluster-pins.ts";
 import {
+  type ClusterPins,
   type CredentialSource,
   type Credentials,
   loadCredentials,
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
+import { Discovery } from "./discovery/discovery.ts";
+import { translateRefusal } from "./http/api-errors.ts";
 import { HttpClient } from "./http/client.ts";
-import { createInspector } from "./inspector.ts";
 import { KubernetesLease } from "./lease.ts";
 
 export interface ConnectOptions {
@@ -82,5 +84,29 @@ export function connectKubernetes(options: ConnectOptions): {
     inspector: createInspector(client, access),
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
+  };
+}
+
+const REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+
+function createInspector(
+  client: HttpClient,
+  connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget">,
+): ClusterInspector {
+  const discovery = new Discovery(client);
+  return {
+    ...connection,
+    listResources: async () => (await discovery.all()).kinds,
+    async isAllowed({ namespace, group, resource, name, verb }, user) {
+      const answer = await (user === undefined ? client : client.impersonating(user)).send({
+        method: "POST",
+        path: REVIEWS,
+        body: { spec: { resourceAttributes: { namespace, group, resource, name, verb } } },
+      });
+      if (answer.status >= 300) {
+        throw translateRefusal(answer, { what: "access review", isSecret: false });
+      }
+      return valueAt(answer.body, "status", "allowed") === true;
+    },
   };
 }

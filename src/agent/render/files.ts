@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import { SourceError } from "../../core/base/errors.ts";
 import {
@@ -10,15 +9,12 @@ import {
 import { isWithin, plainFolder } from "../../core/manifest/files/source-tree.ts";
 import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadFile } from "../../core/manifest/files/unread-input.ts";
-import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
-import { parseFileInSteps } from "../../core/manifest/parsing/file.ts";
+import type { LeftOut } from "../../core/manifest/manifest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
 /** Blobs read at the same time. */
 const READS_MAX = 16;
-/** A text of this length is parsed in a few hundredths of a second. */
-const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 
 interface SourceOptions {
   readonly source: SourcePort;
@@ -64,16 +60,4 @@ async function inspect(
   const unread = fault === undefined ? [] : [{ where: file.path, fault }];
   cache.unread.set(key, unread);
   return unread;
-}
-
-/** `parseFile`, but timers and I/O run between the documents of a large file, so that the Lease is renewed. */
-export async function parseFileAsync(
-  ...input: Parameters<typeof parseFileInSteps>
-): Promise<ParsedFile> {
-  const steps = parseFileInSteps(...input);
-  const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    if (isLarge) await setImmediate();
-  }
 }

@@ -1,9 +1,13 @@
+import { setImmediate } from "node:timers/promises";
 import { markRendering } from "../../core/inputs/rendering.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../core/manifest/manifest.ts";
+import { parseFileInSteps } from "../../core/manifest/parsing/file.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import { parseFileAsync } from "./files.ts";
 import type { SourceCache } from "./source-cache.ts";
+
+/** A text of this length is parsed in a few hundredths of a second. */
+const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 
 /** Parses a renderer's output. The result is cached for as long as the output is. */
 export async function parseRendered(
@@ -24,6 +28,18 @@ export async function parseRendered(
   const result = file.isBuilt === true ? asBuilt(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
   return result;
+}
+
+/** `parseFile`, but timers and I/O run between the documents of a large file, so that the Lease is renewed. */
+export async function parseFileAsync(
+  ...input: Parameters<typeof parseFileInSteps>
+): Promise<ParsedFile> {
+  const steps = parseFileInSteps(...input);
+  const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    if (isLarge) await setImmediate();
+  }
 }
 
 export function mayUseVariables(text: string): boolean {

@@ -1,9 +1,9 @@
 import { LRUCache } from "lru-cache";
+import { SourceError } from "../../core/base/errors.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
+import { RenderError } from "../../core/render/error.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
-import { Backoff } from "./backoff.ts";
-import { RenderCache, VersionCache } from "./cache.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
@@ -33,4 +33,111 @@ export function openSourceCache(): SourceCache {
     // `max` would allocate room for all entries in advance, for every stack.
     unread: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
   };
+}
+
+/** In characters of rendered text. Parsed objects live as long as their text and take several times as much. */
+const TOTAL_SIZE_MAX = 96 * 2 ** 20;
+const PATH_SIZE_MAX = 4 * 2 ** 20;
+/** The active output and the one before it are kept even if they exceed the size for one path. */
+const VERSIONS_MIN = 2;
+const VERSIONS_MAX = 20;
+
+/** Counted for each path, so that the total size also bounds their number. */
+const PATH_OVERHEAD = 256;
+
+interface Version<Value> {
+  readonly key: string;
+  readonly value: Value;
+  readonly size: number;
+}
+
+/** The recently used versions of each file or build. */
+class VersionCache<Value> {
+  readonly #sizeOf: (value: Value) => number;
+  readonly #byPath = new LRUCache<string, readonly Version<Value>[]>({
+    maxSize: TOTAL_SIZE_MAX,
+    sizeCalculation: totalSize,
+  });
+
+  constructor(sizeOf: (value: Value) => number) {
+    this.#sizeOf = sizeOf;
+  }
+
+  find(path: string, key: string): Value | undefined {
+    const known = this.#byPath.get(path) ?? [];
+    const version = known.find((each) => each.key === key);
+    if (version !== undefined && version !== known[0]) this.set(path, key, version.value);
+    return version?.value;
+  }
+
+  set(path: string, key: string, value: Value): Value {
+    const others = (this.#byPath.get(path) ?? []).filter((each) => each.key !== key);
+    const kept = [{ key, value, size: this.#sizeOf(value) }, ...others].slice(0, VERSIONS_MAX);
+    while (kept.length > VERSIONS_MIN && totalSize(kept) > PATH_SIZE_MAX) kept.pop();
+    this.#byPath.set(path, kept);
+    return value;
+  }
+
+  async get(path: string, key: string, load: () => Promise<Value>): Promise<Value> {
+    return this.find(path, key) ?? this.set(path, key, await load());
+  }
+
+  delete(path: string): void {
+    this.#byPath.delete(path);
+  }
+}
+
+export class RenderCache extends VersionCache<readonly RenderedFile[]> {
+  constructor() {
+    super((files) => files.reduce((sum, { text }) => sum + text.length, 0));
+  }
+}
+
+function totalSize(versions: readonly Version<unknown>[]): number {
+  return versions.reduce((sum, { size }) => sum + size, PATH_OVERHEAD);
+}
+
+const FIRST_DELAY_MS = 5_000;
+const DELAY_MS_MAX = 300_000;
+const FAILURES_MAX = 1_000;
+
+interface Failure {
+  readonly error: Error;
+  readonly delayMs: number;
+  readonly retryAtMs: number;
+}
+
+/** Repeats a recent error without repeating the work, so that passes do not hammer a registry or wait for a hung program. */
+class Backoff {
+  readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
+
+  async attempt<Result>(
+    key: string,
+    now: () => number,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const last = this.#failures.get(key);
+    if (last !== undefined && now() < last.retryAtMs) throw last.error;
+    try {
+      const result = await work();
+      this.#failures.delete(key);
+      return result;
+    } catch (error) {
+      if (error instanceof RenderError || error instanceof SourceError) {
+        const delayMs =
+          last === undefined ? FIRST_DELAY_MS : Math.min(last.delayMs * 2, DELAY_MS_MAX);
+        this.#failures.set(key, { error, delayMs, retryAtMs: now() + delayMs });
+      }
+      throw error;
+    }
+  }
+
+  /** Epoch milliseconds at which the first of these errors expires. */
+  retryAtMs(errors: readonly Error[]): number | undefined {
+    if (errors.length === 0) return undefined;
+    const failures = [...this.#failures.values()].filter(({ error }) => errors.includes(error));
+    return failures.length === 0
+      ? undefined
+      : Math.min(...failures.map(({ retryAtMs }) => retryAtMs));
+  }
 }

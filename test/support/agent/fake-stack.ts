@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/siblings/registry.ts";

@@ -1,4 +1,4 @@
-import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { CONTROL_KEYS } from "../../../src/core/base/control-keys.ts";
 import { readHooks } from "../../../src/core/manifest/hook-annotations.ts";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { contentKeys } from "../../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { createExternal } from "../../../src/adapters/external/client.ts";
 import { openOffers } from "../../../src/adapters/forge/connection.ts";
 import { openLedger } from "../../../src/adapters/git/branches/report-branch.ts";

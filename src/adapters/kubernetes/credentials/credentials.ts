@@ -1,4 +1,4 @@
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 // The package's entry point loads every generated API class, which takes most of a second.
 import {
   type Cluster,
@@ -7,6 +7,7 @@ import {
   type User,
 } from "@kubernetes/client-node/dist/config_types.js";
 import { ClusterError } from "../../../core/base/errors.ts";
+import type { ClusterConfig } from "../../../core/config/agent-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/object/json.ts";
 import { bypassesProxy } from "../../http/proxy.ts";
@@ -208,4 +209,63 @@ function impersonation(user: JsonObject): Credentials["headers"] {
     ]);
   }
   return Object.fromEntries(headers.filter(([, value]) => value.length > 0));
+}
+
+/** Where a kubeconfig may be. */
+export interface KubeconfigPlaces {
+  readonly configFolder: string;
+  /** `$KUBECONFIG`: paths with `:` between them. */
+  readonly environment: string | undefined;
+  readonly home: string;
+  /** Of the embedded cluster, which runs already. */
+  readonly embedded: string | undefined;
+}
+
+/** What leads to the cluster of the config. */
+export function chooseCredentials(
+  cluster: ClusterConfig,
+  places: KubeconfigPlaces,
+): CredentialSource {
+  const { context, kubeconfig: named } = cluster;
+  switch (cluster.connect) {
+    case "in-cluster":
+      return { kind: "in-cluster" };
+    case "embedded":
+      return { kind: "kubeconfig", files: [places.embedded ?? ""], context: undefined };
+    case "kubeconfig":
+      return {
+        kind: "kubeconfig",
+        files: named === undefined ? standardFiles(places) : [resolve(places.configFolder, named)],
+        context,
+      };
+  }
+}
+
+/** As kubectl looks for them. */
+function standardFiles({ environment, home }: KubeconfigPlaces): readonly string[] {
+  const named = (environment ?? "").split(":").filter((each) => each !== "");
+  return named.length > 0 ? named : [join(home, ".kube/config")];
+}
+
+/**
+ * Keeps a process on the context and API server that a kubeconfig first led to. The file is read again to renew
+ * credentials, and `kubectl config use-context` may have rewritten it by then.
+ */
+export class ClusterPins {
+  readonly #pins = new Map<string, Pick<Credentials, "context" | "server">>();
+
+  /** @throws {ClusterError} `no-cluster` when the context now names another server. */
+  async load(source: CredentialSource, options?: PluginOptions): Promise<Credentials> {
+    if (source.kind === "in-cluster") return await loadCredentials(source, options);
+    const key = JSON.stringify([source.files, source.context]);
+    const context = this.#pins.get(key)?.context ?? source.context;
+    const loaded = await loadCredentials({ ...source, context }, options);
+    const pin = this.#pins.get(key) ?? { context: loaded.context, server: loaded.server };
+    this.#pins.set(key, pin);
+    if (loaded.server === pin.server) return loaded;
+    throw new ClusterError(
+      "no-cluster",
+      `kubeconfig ${source.files.join(", ")}: context "${pin.context}" now points to ${loaded.server}, but Lockstep started on ${pin.server}; restore the kubeconfig, or restart Lockstep to switch clusters`,
+    );
+  }
 }

@@ -1,11 +1,11 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
+import pLimit, { type LimitFunction } from "p-limit";
 import { ClusterError } from "../../../core/base/errors.ts";
 import type { Json } from "../../../core/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
-import { RequestSlots } from "./request-slots.ts";
 import {
   type ApiAnswer,
   type ApiStream,
@@ -221,4 +221,41 @@ export function isClosedConnection(error: unknown): boolean {
     "code" in cause &&
     (cause.code === "UND_ERR_SOCKET" || cause.code === "ECONNRESET" || cause.code === "EPIPE")
   );
+}
+
+const SLOW_MS = 1_000;
+/** Bounds the connections to a server that answers nothing at all. */
+const SLOW_REQUESTS_MAX = 128;
+
+/** Limits concurrent requests. A slow request gives up its slot, so that hanging requests do not block the others. */
+class RequestSlots {
+  readonly #limit: LimitFunction;
+  readonly #concurrency: number;
+  #slow = 0;
+
+  constructor(concurrency: number) {
+    this.#concurrency = concurrency;
+    this.#limit = pLimit(concurrency);
+  }
+
+  async run<Result>(send: () => Promise<Result>): Promise<Result> {
+    return this.#limit(async () => {
+      let isSlow = false;
+      const timer = setTimeout(() => {
+        isSlow = true;
+        this.#countSlow(1);
+      }, SLOW_MS).unref();
+      try {
+        return await send();
+      } finally {
+        clearTimeout(timer);
+        if (isSlow) this.#countSlow(-1);
+      }
+    });
+  }
+
+  #countSlow(change: number): void {
+    this.#slow += change;
+    this.#limit.concurrency = this.#concurrency + Math.min(this.#slow, SLOW_REQUESTS_MAX);
+  }
 }

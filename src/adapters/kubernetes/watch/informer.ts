@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterError } from "../../../core/base/errors.ts";
-import { type JsonObject } from "../../../core/object/json.ts";
+import { noteEdits, type SeenEdit } from "../../../core/drift/seen-edits.ts";
+import { type JsonObject, objectAt } from "../../../core/object/json.ts";
 import { idOf, uidOf } from "../../../core/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type {
@@ -15,7 +16,6 @@ import { type HttpClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
 import { listPages } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { keepItem, shareEqualParts } from "./cached-object.ts";
-import { EditMemory } from "./edit-memory.ts";
 import type { SharedWatch } from "./shared-watch.ts";
 import {
   RECONNECT_MS,
@@ -275,4 +275,53 @@ export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: L
 
 function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}
+
+/** Objects of which edits are kept; the oldest goes. */
+const OBJECTS_MAX = 1_000;
+
+/** What single writes made of the objects of one watch, as long as it goes on without a gap. */
+class EditMemory {
+  readonly #seen = new Map<ObjectKey, readonly SeenEdit[]>();
+
+  all(): ReadonlyMap<ObjectKey, readonly SeenEdit[]> {
+    return this.#seen;
+  }
+
+  /** Two versions of one object that follow each other. */
+  note(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
+    if (before === undefined || uidOf(before) !== uidOf(after)) {
+      this.forget(key);
+      return;
+    }
+    if (hasSameContent(before, after)) return;
+    const known = this.#seen.get(key) ?? [];
+    const next = noteEdits(known, before, after);
+    if (next === known) return;
+    this.#seen.delete(key);
+    if (next.length > 0) this.#seen.set(key, next);
+    const [oldest] = this.#seen.keys();
+    if (this.#seen.size > OBJECTS_MAX && oldest !== undefined) this.#seen.delete(oldest);
+  }
+
+  forget(key: ObjectKey): void {
+    this.#seen.delete(key);
+  }
+
+  /** After a list: what happened in between is not known. */
+  forgetAll(): void {
+    this.#seen.clear();
+  }
+}
+
+/** Cached versions share their equal parts, so a status update is recognized without a deep comparison. */
+function hasSameContent(before: JsonObject, after: JsonObject): boolean {
+  return (
+    ["labels", "annotations"].every(
+      (key) => objectAt(before, "metadata", key) === objectAt(after, "metadata", key),
+    ) &&
+    Object.keys({ ...before, ...after }).every(
+      (key) => key === "status" || key === "metadata" || before[key] === after[key],
+    )
+  );
 }

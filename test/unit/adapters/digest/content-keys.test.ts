@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { assert, dictionary, property, string } from "fast-check";
 import { describe, expect, test } from "vitest";
-import { contentKeys } from "../../../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import type { ContentKeys } from "../../../../src/core/restart/source-view.ts";
 

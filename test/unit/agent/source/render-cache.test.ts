@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { RenderCache } from "../../../../src/agent/render/cache.ts";
+import { RenderCache } from "../../../../src/agent/render/source-cache.ts";
 
 test.each([
   ["keeps several small outputs", 100, "abc"],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFileAsync } from "../../../../src/agent/render/files.ts";
+import { parseFileAsync } from "../../../../src/agent/render/parsing.ts";
 import { decodeManifest } from "../../../../src/core/manifest/files/text-encoding.ts";
 import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
 

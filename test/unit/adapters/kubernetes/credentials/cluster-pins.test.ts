@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { ClusterPins } from "../../../../../src/adapters/kubernetes/credentials/cluster-pins.ts";
+import { ClusterPins } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "lockstep-pins-"));
 afterAll(async () => rm(folder, { recursive: true, force: true }));

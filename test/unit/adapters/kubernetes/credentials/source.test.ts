@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import {
   chooseCredentials,
   type KubeconfigPlaces,
-} from "../../../../../src/adapters/kubernetes/credentials/source.ts";
+} from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
 import type { ClusterConfig } from "../../../../../src/core/config/agent-config.ts";
 
 const PLACES: KubeconfigPlaces = {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { contentKeys } from "../../../../../src/adapters/digest/create-content-keys.ts";
+import { contentKeys } from "../../../../../src/adapters/digest/digests.ts";
 import { readHooks } from "../../../../../src/core/manifest/hook-annotations.ts";
 import { objectKey } from "../../../../../src/core/object/object-id.ts";
 import type { Look } from "../../../../../src/core/plan/model/look.ts";

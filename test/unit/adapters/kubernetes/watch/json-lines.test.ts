@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { JsonLines } from "../../../../../src/adapters/kubernetes/http/json-lines.ts";
+import { JsonLines } from "../../../../../src/adapters/kubernetes/watch/watch-stream.ts";
 import { ClusterError } from "../../../../../src/core/base/errors.ts";
 
 test("values come out as they went in, wherever the stream is cut", () => {
