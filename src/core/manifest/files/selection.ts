@@ -1,6 +1,6 @@
 import ignore from "ignore";
 import type { Problem } from "../../base/problem.ts";
-import { isJsonObject, listAt } from "../../object/json.ts";
+import { textsAt } from "../../object/json.ts";
 import type { LeftOut } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import {
@@ -100,7 +100,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
   const built = builtFolders(files, options);
-  const { kustomizations, others } = findBuilds(files, options);
+  const { kustomizations, others } = findBuilds(files, built, options);
   const excess = [
     ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
     ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
@@ -126,12 +126,12 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
 /** The outermost build file decides which tool owns a folder. Beside a chart, a kustomization wins. */
 function findBuilds(
   files: readonly SelectedFile[],
+  built: ReadonlySet<string>,
   options: SelectOptions,
 ): {
   readonly kustomizations: ReadonlyMap<string, string>;
   readonly others: readonly SelectedFile[];
 } {
-  const built = builtFolders(files, options);
   const texts = new Map(
     files
       .filter(({ path }) => KUSTOMIZATION_FILE.test(path))
@@ -334,10 +334,7 @@ function isPartOf(folder: string, user: string, reached: Reached): boolean {
 /** Paths inside the repository that a kustomization names. One that is no YAML names none: kustomize will say why. */
 function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
   const [document] = parseYaml(text);
-  const value = document?.value;
-  if (!isJsonObject(value)) return [];
-  return REFERENCES.flatMap((field) => listAt(value, field)).flatMap((target) => {
-    if (typeof target !== "string") return [];
+  return REFERENCES.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];
   });
@@ -347,12 +344,8 @@ function reachedFrom(
   folder: string,
   direct: ReadonlyMap<string, ReadonlySet<string>>,
 ): ReadonlySet<string> {
-  const reached = new Set<string>();
-  const open = [...(direct.get(folder) ?? [])];
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    if (reached.has(next)) continue;
-    reached.add(next);
-    open.push(...(direct.get(next) ?? []));
-  }
+  const reached = new Set(direct.get(folder));
+  // The loop also visits the folders that it adds.
+  for (const each of reached) for (const next of direct.get(each) ?? []) reached.add(next);
   return reached;
 }

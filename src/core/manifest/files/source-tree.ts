@@ -87,6 +87,5 @@ export function isWithin(path: string, folder: string): boolean {
 
 /** A folder as the config or a kustomization writes it, without `./` and slashes at its ends; `.` for the root. */
 export function plainFolder(written: string): string {
-  const steps = written.split("/").filter((step) => step !== "" && step !== ".");
-  return steps.length === 0 ? "." : steps.join("/");
+  return stepsOf(written).join("/") || ".";
 }

@@ -7,6 +7,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  listAt,
   objectAt,
   type Step,
   textAt,
@@ -175,8 +176,7 @@ function findFaults(manifest: Manifest, ownObjects: ReadonlySet<ObjectKey>): rea
 
 /** Labels and annotations that say whose an object is. Only the agent may write them. */
 function marksOf({ body }: Manifest): readonly string[] {
-  const labels = objectAt(body, "metadata", "labels");
-  const keys = isJsonObject(labels) ? Object.keys(labels) : [];
+  const keys = Object.keys(objectAt(body, "metadata", "labels") ?? {});
   return [
     ...keys
       .filter((key) => key === CONTROL_KEYS.stack || key.startsWith(APPLY_SET_PREFIX))
@@ -285,8 +285,7 @@ function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
 }
 
 function containerDuplicates(body: JsonObject, path: readonly Step[]): readonly string[] {
-  const containers = valueAt(body, ...path);
-  if (!isJsonList(containers)) return [];
+  const containers = listAt(body, ...path);
   return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], CONTAINER_LISTS));
 }
 
@@ -309,8 +308,8 @@ function duplicatesIn(
 function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
-  const parts = values.map((value) => (isScalar(value) ? shown(value) : undefined));
-  if (parts.includes(undefined)) return [];
+  if (!values.every(isScalar)) return [];
+  const parts = values.map(shown);
   if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];
   return [`with ${keys.map((key, index) => `${key} ${parts[index] ?? ""}`).join(", ")}`];
 }

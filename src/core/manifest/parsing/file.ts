@@ -39,22 +39,22 @@ export function* parseFileInSteps(
   const { path, text } = file;
   const isMentioned = mentionsObject(text);
   const forbidden = findForbidden(text);
-  if (forbidden !== undefined) return refuse(forbidden, { file, isMentioned });
+  if (forbidden !== undefined) return refuse(forbidden, path, isMentioned);
   const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
   if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return joinReadings(yield* readDocuments(file, { isMentioned }, variables), path);
+  return joinReadings(yield* readDocuments(file, isMentioned, variables), path);
 }
 
 /** Ends with the first document that is broken where no object can be meant, or when there are problems enough. */
 function* readDocuments(
   file: SourceFile,
-  { isMentioned }: { readonly isMentioned: boolean },
+  isMentioned: boolean,
   variables: Variables | undefined,
 ): Generator<void, readonly DocumentReading[]> {
   const readings: DocumentReading[] = [];
   let count = 0;
   for (const document of parseManifestYaml(file.text)) {
-    const reading = readDocument(document, { file, isMentioned }, variables);
+    const reading = readDocument(document, file, isMentioned, variables);
     readings.push(reading);
     count += reading.problems.length;
     if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
@@ -83,13 +83,10 @@ function leaveOut(file: LeftOut): ParsedFile {
 }
 
 /** A fault of the whole text is a problem only where an object may be meant. */
-function refuse(
-  { what, expected, ...place }: YamlProblem,
-  { file, isMentioned }: { readonly file: SourceFile; readonly isMentioned: boolean },
-): ParsedFile {
-  const where = whereOf(file.path, place);
-  if (!isMentioned) return leaveOut({ where, fault: what });
-  return { ok: false, problems: [{ where, what, expected }], rest: [] };
+function refuse(fault: YamlProblem, path: string, isMentioned: boolean): ParsedFile {
+  const problem = problemOf(fault, path);
+  if (!isMentioned) return leaveOut({ where: problem.where, fault: problem.what });
+  return { ok: false, problems: [problem], rest: [] };
 }
 
 interface DocumentReading extends ParsedObjects {
@@ -98,6 +95,8 @@ interface DocumentReading extends ParsedObjects {
   /** Why the document was not understood, where that is no problem but holds pruning. */
   readonly fault?: LeftOut;
 }
+
+const STRAY: DocumentReading = { manifests: [], lints: [], problems: [], isStray: true };
 
 /** What makes a file unreadable before anything in it is looked at. */
 function wholeFileProblem({ path, text }: SourceFile): Problem | undefined {
@@ -121,15 +120,15 @@ function findForbidden(text: string): YamlProblem | undefined {
 
 function readDocument(
   document: YamlDocument,
-  { file, isMentioned }: { readonly file: SourceFile; readonly isMentioned: boolean },
+  file: SourceFile,
+  isMentioned: boolean,
   variables: Variables | undefined,
 ): DocumentReading {
   const problems = documentProblems(document, file);
-  const nothing = { manifests: [], lints: [], problems: [], isStray: true };
   if (document.isBroken) {
     const [first] = problems;
-    if (isMentioned || first === undefined) return { ...nothing, problems };
-    return { ...nothing, fault: { where: first.where, fault: first.what } };
+    if (isMentioned || first === undefined) return { ...STRAY, problems };
+    return { ...STRAY, fault: { where: first.where, fault: first.what } };
   }
   const { value } = document;
   if (!isObjectLike(value)) return readStray(document, file);
@@ -154,11 +153,11 @@ function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): 
 function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
   return document.problems
     .filter((each) => !isWarning(each, file))
-    .map(({ what, expected, ...place }) => ({
-      where: whereOf(file.path, place),
-      what,
-      expected,
-    }));
+    .map((each) => problemOf(each, file.path));
+}
+
+function problemOf({ what, expected, ...place }: YamlProblem, path: string): Problem {
+  return { where: whereOf(path, place), what, expected };
 }
 
 function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[] {
@@ -168,19 +167,18 @@ function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[
 }
 
 function readStray({ value, placeOf }: YamlDocument, { path }: SourceFile): DocumentReading {
-  const nothing = { manifests: [], lints: [], problems: [], isStray: true };
-  if (value === null) return nothing;
+  if (value === null) return STRAY;
   const where = whereOf(path, placeOf([]));
   if (isJsonList(value) && value.some(isWholeObject)) {
     const what = "the objects are in a bare list, which kubectl does not accept";
     const expected =
       "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";
-    return { ...nothing, problems: [{ where, what, expected }] };
+    return { ...STRAY, problems: [{ where, what, expected }] };
   }
   const fault = explainUnreadDocument(value);
-  if (fault !== undefined) return { ...nothing, fault: { where, fault } };
+  if (fault !== undefined) return { ...STRAY, fault: { where, fault } };
   return {
-    ...nothing,
+    ...STRAY,
     lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
   };
 }

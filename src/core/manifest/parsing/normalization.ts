@@ -18,12 +18,18 @@ import { groupOf } from "../../object/object-id.ts";
 interface StrippedManifest {
   readonly body: JsonObject;
   readonly lints: readonly PathNote[];
-  readonly problems: readonly (PathNote & { readonly expected: string })[];
+  readonly problems: readonly PathProblem[];
 }
 
+/** A remark about a member of a manifest. */
 interface PathNote {
   readonly path: readonly Step[];
   readonly what: string;
+}
+
+/** Something wrong at a path of a manifest. */
+export interface PathProblem extends PathNote {
+  readonly expected: string;
 }
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/object-meta/ (read-only fields) */
@@ -207,19 +213,13 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
   return { body: { ...bare, data: { ...data, ...encoded } }, lints, problems };
 }
 
-function notMap(field: string): PathNote & { readonly expected: string } {
+function notMap(field: string): PathProblem {
   return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
 }
 
 /** A key without a value is an empty text to the server. */
 function textOf(value: Json): string {
   return typeof value === "string" ? value : "";
-}
-
-/** A remark about a member of a manifest. */
-interface Remark {
-  readonly path: readonly Step[];
-  readonly what: string;
 }
 
 const PREFIX = "lockstep.dev/";
@@ -265,7 +265,7 @@ const REFUSED: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
  * Labels and annotations under Lockstep's name that say nothing where they stand: whoever wrote one meant something, and would
  * wait for it in vain.
  */
-export function findIdleMarks(body: JsonObject): readonly Remark[] {
+export function findIdleMarks(body: JsonObject): readonly PathNote[] {
   const family = workloadFamilyOf(body);
   // A Pod is its own template. What other kinds call a template may make any object.
   if (family === "Pod") return [];

@@ -15,12 +15,13 @@ import {
   textAt,
   valueAt,
 } from "../../object/json.ts";
+import { idOf } from "../../object/live-object.ts";
 import { groupOf } from "../../object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
 import { eventsOf, findExclusion } from "../hook-annotations.ts";
-import type { Lint, WrittenManifest } from "../manifest.ts";
+import { type Lint, placeText, type WrittenManifest } from "../manifest.ts";
 import type { TextPlace } from "../yaml/document.ts";
-import { stripManifest } from "./normalization.ts";
+import { type PathProblem, stripManifest } from "./normalization.ts";
 
 /** The objects of one document, and all that is to say about them. */
 export interface ParsedObjects {
@@ -80,9 +81,7 @@ function respell(steps: readonly Step[], misspelt: ReadonlyMap<string, string>):
 function parseMended(value: JsonObject, source: ValueSource): ParsedObjects {
   const items = itemsOf(value);
   if (items === undefined) return parseSubstituted(value, source);
-  if (!isJsonList(items)) {
-    return { ...NOTHING, problems: [problemAt(source, ["items"], "items is not a list")] };
-  }
+  if (!isJsonList(items)) return refuseList(source, ["items"], "items is not a list");
   const parsed = items.map((item, index) => parseItem(item, value, below(source, index)));
   return {
     manifests: parsed.flatMap((each) => each.manifests),
@@ -101,9 +100,7 @@ function itemsOf(value: JsonObject): Json | undefined {
 }
 
 function parseItem(item: Json, list: JsonObject, source: ValueSource): ParsedObjects {
-  if (!isJsonObject(item)) {
-    return { ...NOTHING, problems: [problemAt(source, [], "a list item is not an object")] };
-  }
+  if (!isJsonObject(item)) return refuseList(source, [], "a list item is not an object");
   return parseObject(withKindOfList(item, list), source);
 }
 
@@ -156,12 +153,8 @@ function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
   );
   if (problems.length > 0) return { ...NOTHING, problems };
   const apiVersion = textAt(value, "apiVersion") ?? "";
-  const id = {
-    group: groupOf(apiVersion),
-    kind: textAt(value, "kind") ?? "",
-    namespace: textAt(value, "metadata", "namespace") ?? "",
-    name: textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "",
-  };
+  const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
+  const id = { ...idOf(value), name };
   const place = { file: source.file, ...source.placeOf([]) };
   return {
     manifests: [{ id, apiVersion, body: stripped.body, place }],
@@ -176,13 +169,13 @@ function isLocal(value: JsonObject): boolean {
   return mark === "true";
 }
 
-function problemAt(source: ValueSource, path: readonly Step[], what: string): Problem {
-  return { where: whereOf(source, path), what, expected: "a list of Kubernetes objects" };
+function refuseList(source: ValueSource, path: readonly Step[], what: string): ParsedObjects {
+  const expected = "a list of Kubernetes objects";
+  return { ...NOTHING, problems: [{ where: whereOf(source, path), what, expected }] };
 }
 
 function whereOf(source: ValueSource, path: readonly Step[]): string {
-  const { line, column } = source.placeOf(path);
-  return `${source.file}:${String(line)}:${String(column)}`;
+  return placeText({ file: source.file, ...source.placeOf(path) });
 }
 
 /** The keys that say which object a manifest is. */
@@ -226,13 +219,6 @@ function isMeantAs(written: string, right: string): boolean {
 
 function plain(key: string): string {
   return key.toLowerCase().replace(/[_-]/g, "");
-}
-
-/** Something wrong at a path of a manifest. */
-interface PathProblem {
-  readonly path: readonly Step[];
-  readonly what: string;
-  readonly expected: string;
 }
 
 interface Field {

@@ -17,17 +17,18 @@ import {
   type JsonObject,
   type Step,
 } from "../../object/json.ts";
-import { keyText, type PlainScalar, parseTaggedScalar, unknownTag } from "./scalars.ts";
+import { offsetOf, type YamlFault } from "./document.ts";
+import {
+  keyText,
+  type PlainScalar,
+  parseTaggedScalar,
+  STANDARD_TAG,
+  UNKNOWN_TAG,
+} from "./scalars.ts";
 
 /** Something that the text says and that we do not take, at an offset in the text. */
-export interface ContentProblem {
+export interface ContentProblem extends YamlFault {
   readonly offset: number;
-  readonly what: string;
-  readonly expected: string;
-  /** The key, when it is written twice in its map and that is all. */
-  readonly repeatedKey?: string;
-  /** The value is unambiguous all the same, so a warning is enough. */
-  readonly isHarmless?: boolean;
 }
 
 /** Aliases in one document. */
@@ -36,7 +37,6 @@ const ALIASES_MAX = 1_000;
 const ALIASED_VALUES_MAX = 100_000;
 /** Problems that are told of one document. */
 const PROBLEMS_MAX = 100;
-const STANDARD_TAG = "tag:yaml.org,2002:";
 /** Maps of texts that may be secret. What looks like a map or list there is most likely such a text without quotes. */
 const TEXT_MAPS: ReadonlySet<Step> = new Set(["data", "stringData"]);
 
@@ -112,7 +112,7 @@ function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk
   if (isScalar(node)) return jsonOf(parseTaggedScalar(node), { node, path, walk });
   const kind = isMap(node) ? "map" : "seq";
   if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
-    report(walk, node, below(path, unknownTag()));
+    report(walk, node, below(path, UNKNOWN_TAG));
   }
   if (isMap(node)) return mapValue(node, path, walk);
   return node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
@@ -256,7 +256,7 @@ function anchoredKey(scalar: PlainScalar): Json {
   return "value" in scalar ? scalar.value : null;
 }
 
-function unusableKey(scalar: PlainScalar, path: Path | undefined): Omit<ContentProblem, "offset"> {
+function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlFault {
   const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
   return below(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
 }
@@ -279,14 +279,11 @@ function isSchemaBound(path: Path | undefined): boolean {
 }
 
 /** A problem of the value at `path`. */
-function below(
-  path: Path | undefined,
-  { what, expected }: { readonly what: string; readonly expected: string },
-): Omit<ContentProblem, "offset"> {
+function below(path: Path | undefined, { what, expected }: YamlFault): YamlFault {
   return { what: pathBefore(path) + what, expected };
 }
 
-function twice(key: string, path: Path | undefined): Omit<ContentProblem, "offset"> {
+function twice(key: string, path: Path | undefined): YamlFault {
   return {
     what: `${pathBefore(path)}${shownKey(key, path)} is written twice`,
     expected: "each key once",
@@ -316,12 +313,10 @@ function isWithinText(path: Path | undefined): boolean {
   return false;
 }
 
-function report(walk: Walk, node: unknown, problem: Omit<ContentProblem, "offset">): void {
+function report(walk: Walk, node: unknown, problem: YamlFault): void {
   // Warnings must not use up the room: an unreported problem would let the document through.
   if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
     return;
   }
-  const range =
-    isScalar(node) || isAlias(node) || isMap(node) || isSeq(node) ? node.range : undefined;
-  walk.problems.push({ offset: range?.[0] ?? 0, ...problem });
+  walk.problems.push({ offset: offsetOf(node) ?? 0, ...problem });
 }

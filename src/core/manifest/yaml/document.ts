@@ -8,7 +8,7 @@ export interface TextPlace {
 }
 
 /** What is wrong in a YAML text. Never repeats a value: the text may be a Secret. */
-export interface YamlProblem extends TextPlace {
+export interface YamlFault {
   readonly what: string;
   readonly expected: string;
   /** The key, when it is written twice in its map and that is all. Not to be shown: it may be a piece of a value. */
@@ -16,6 +16,8 @@ export interface YamlProblem extends TextPlace {
   /** The value is unambiguous all the same, so a warning is enough. */
   readonly isHarmless?: boolean;
 }
+
+export type YamlProblem = YamlFault & TextPlace;
 
 /** One document of a YAML or JSON text. */
 export interface YamlDocument {
@@ -57,6 +59,6 @@ function childOf(
   return pair === undefined ? undefined : { written: pair.key, value: pair.value };
 }
 
-function offsetOf(node: unknown): number | undefined {
+export function offsetOf(node: unknown): number | undefined {
   return isNode(node) ? node.range?.[0] : undefined;
 }

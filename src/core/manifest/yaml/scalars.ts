@@ -84,7 +84,7 @@ function numberOf(float: number): PlainScalar {
   return { kind: "float", value: float + 0 };
 }
 
-const STANDARD_TAG = "tag:yaml.org,2002:";
+export const STANDARD_TAG = "tag:yaml.org,2002:";
 
 /** What a scalar means to kubectl: its tag decides, then its quotes, then its text. */
 export function parseTaggedScalar(scalar: Scalar): PlainScalar {
@@ -96,37 +96,33 @@ export function parseTaggedScalar(scalar: Scalar): PlainScalar {
     case `${STANDARD_TAG}str`:
       return { kind: "text", value: text };
     case `${STANDARD_TAG}int`:
-      return demanded(parseScalar(text), { tag: "!!int", kinds: ["integer"] });
+      return demanded(text, "!!int", ["integer"]);
     case `${STANDARD_TAG}float`:
-      return demanded(parseScalar(text), { tag: "!!float", kinds: ["float", "integer"] });
+      return demanded(text, "!!float", ["float", "integer"]);
     case `${STANDARD_TAG}bool`:
-      return demanded(parseScalar(text), { tag: "!!bool", kinds: ["boolean"] });
+      return demanded(text, "!!bool", ["boolean"]);
     case `${STANDARD_TAG}null`:
-      return demanded(parseScalar(text), { tag: "!!null", kinds: ["null"] });
+      return demanded(text, "!!null", ["null"]);
     default:
-      return { kind: "refused", ...unknownTag() };
+      return { kind: "refused", ...UNKNOWN_TAG };
   }
 }
 
-function demanded(
-  scalar: PlainScalar,
-  want: { readonly tag: string; readonly kinds: readonly PlainScalar["kind"][] },
-): PlainScalar {
-  if (scalar.kind === "refused" || want.kinds.includes(scalar.kind)) return scalar;
+function demanded(text: string, tag: string, kinds: readonly PlainScalar["kind"][]): PlainScalar {
+  const scalar = parseScalar(text);
+  if (scalar.kind === "refused" || kinds.includes(scalar.kind)) return scalar;
   return {
     kind: "refused",
-    what: `the value does not match its tag ${want.tag}`,
-    expected: `a value that is ${want.tag}, or no tag`,
+    what: `the value does not match its tag ${tag}`,
+    expected: `a value that is ${tag}, or no tag`,
   };
 }
 
 /** What is told of a tag that is none of YAML's own. It is not repeated: a password that begins with `!` is read as one. */
-export function unknownTag(): { readonly what: string; readonly expected: string } {
-  return {
-    what: "unknown YAML tag",
-    expected: "a value without a tag, or quotes around a value that begins with `!`",
-  };
-}
+export const UNKNOWN_TAG = {
+  what: "unknown YAML tag",
+  expected: "a value without a tag, or quotes around a value that begins with `!`",
+} as const;
 
 /** A scalar as the key of a JSON object, or `undefined` when it has no exact text. */
 export function keyText(scalar: PlainScalar): string | undefined {
