@@ -1,4 +1,5 @@
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { memoize } from "../../core/base/memoize.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import type { ContentKeys } from "../../core/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
@@ -59,7 +60,7 @@ class HeldKeys implements ContentKeys {
   readonly #newest: Key;
   readonly #older: readonly Key[];
   /** By object, digests under the newest key: most contents stay as they are. */
-  readonly #digests = new WeakMap<JsonObject, string>();
+  readonly #digest = memoize((source: JsonObject) => digestUnder(this.#newest, source));
 
   constructor(newest: Key, older: readonly Key[]) {
     this.#newest = newest;
@@ -67,11 +68,7 @@ class HeldKeys implements ContentKeys {
   }
 
   digest(source: JsonObject): string {
-    const known = this.#digests.get(source);
-    if (known !== undefined) return known;
-    const made = digestUnder(this.#newest, source);
-    this.#digests.set(source, made);
-    return made;
+    return this.#digest(source);
   }
 
   isSame(source: JsonObject, digest: string): boolean | undefined {

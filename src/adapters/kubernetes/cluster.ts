@@ -17,7 +17,7 @@ import type {
   WatchHandler,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import { Discovery, servesKinds } from "./discovery/discovery.ts";
+import { Discovery, servesKinds, type WantedKind } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
 import { KindFactsReader } from "./discovery/kind-facts.ts";
 import { EventRecorder } from "./event-recorder.ts";
@@ -36,6 +36,8 @@ import {
 } from "./resources/paths.ts";
 import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
+
+type Query = Readonly<Record<string, string>>;
 
 interface KubernetesClusterOptions {
   readonly client: HttpClient;
@@ -85,11 +87,7 @@ export class KubernetesCluster implements ClusterPort {
     return cluster;
   }
 
-  async findKind(kind: {
-    readonly group: string;
-    readonly kind: string;
-    readonly version?: string;
-  }): Promise<ServedKind | undefined> {
+  async findKind(kind: WantedKind): Promise<ServedKind | undefined> {
     const found = await this.#discovery.find(kind);
     if (found === undefined) return undefined;
     const { hasStatusSubresource: _status, mayHoldMembers: _, ...served } = found;
@@ -107,12 +105,12 @@ export class KubernetesCluster implements ClusterPort {
     const answer = await this.#client.send({ method: "GET", path: pathOf(kind, ref) });
     if (answer.status === 200) return { kind: "present", object: answer.body };
     const refusal = refusalOf(answer, ref);
-    // A namespace that is missing holds nothing: the server answers as for a missing object.
-    if (answer.status === 404 && refusal.code !== "unknown-kind") return { kind: "absent" };
     if (refusal.code === "unknown-kind") {
       this.#kindsChanged();
       return { kind: "not-served" };
     }
+    // A namespace that is missing holds nothing: the server answers as for a missing object.
+    if (answer.status === 404) return { kind: "absent" };
     if (refusal.code !== "forbidden") throw refusal;
     return { kind: "unreadable", reason: refusal.message };
   }
@@ -180,11 +178,11 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async create({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create({ ref, body, query: {} });
+    return this.#create(ref, body, {});
   }
 
   async probeCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create({ ref, body, query: { dryRun: "All" } });
+    return this.#create(ref, body, { dryRun: "All" });
   }
 
   async patchOwnership(request: {
@@ -254,14 +252,9 @@ export class KubernetesCluster implements ClusterPort {
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
 
-  async #create(request: {
-    readonly ref: ObjectRef;
-    readonly body: JsonObject;
-    readonly query: Readonly<Record<string, string>>;
-  }): Promise<JsonObject> {
-    const { ref, body } = request;
+  async #create(ref: ObjectRef, body: JsonObject, more: Query): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
-    const query = this.#query({ fieldValidation: "Strict", ...request.query });
+    const query = this.#query({ fieldValidation: "Strict", ...more });
     const answer = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
     return answer.body;
   }
@@ -290,7 +283,7 @@ export class KubernetesCluster implements ClusterPort {
     for (const pool of this.#pools) pool.wake();
   }
 
-  #query(more: Readonly<Record<string, string>>): string {
+  #query(more: Query): string {
     return new URLSearchParams({ fieldManager: this.#options.manager, ...more }).toString();
   }
 }

@@ -9,7 +9,6 @@ import { CredentialCache } from "./credentials/cache.ts";
 import {
   type ClusterPins,
   type CredentialSource,
-  type Credentials,
   loadCredentials,
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
@@ -43,24 +42,20 @@ export interface ConnectOptions {
 export function connectKubernetes(options: ConnectOptions): {
   readonly cluster: ClusterPort;
   /** The cluster as a service account, or as the agent if none is given. */
-  readonly clusterAs: (
-    account: { readonly namespace: string; readonly name: string } | undefined,
-  ) => ClusterPort;
+  readonly clusterAs: ClusterInspector["clusterAs"];
   readonly lease: LeasePort;
   readonly inspector: ClusterInspector;
   /** Where the credentials lead. @throws {ClusterError} */
-  readonly findTarget: () => Promise<Pick<Credentials, "server" | "context" | "namespace">>;
+  readonly findTarget: ClusterInspector["findTarget"];
   /** URL of the API server. @throws {ClusterError} */
   readonly findServer: () => Promise<string>;
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
+  const { pins, credentials: source } = options;
   let isNamed = false;
   const credentials = new CredentialCache(async (signal) => {
-    const loaded = await (options.pins?.load(options.credentials, {
-      log,
-      signal,
-      host: options.host,
-    }) ?? loadCredentials(options.credentials, { log, signal, host: options.host }));
+    const plugin = { log, signal, host: options.host };
+    const loaded = await (pins?.load(source, plugin) ?? loadCredentials(source, plugin));
     // A kubeconfig may lead to another cluster than a person thinks.
     if (!isNamed) log.info(`using the API server at ${loaded.server}`);
     isNamed = true;

@@ -1,8 +1,10 @@
 import { createHash, randomUUID } from "node:crypto";
 import { LRUCache } from "lru-cache";
+import { formatTime } from "../../core/base/time.ts";
 import { type JsonObject, numberAt } from "../../core/object/json.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
+import { sha256Hex } from "../digest/digests.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, HttpClient } from "./http/client.ts";
 
@@ -62,7 +64,7 @@ export class EventRecorder {
   #endOfName(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);
     const parts = [this.#manager, seriesKey(event)];
-    return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 18);
+    return sha256Hex(JSON.stringify(parts)).slice(0, 18);
   }
 
   /** An earlier run began the series. Its count is read off a patch, because the right to read events is not asked for. */
@@ -148,5 +150,5 @@ function clipBytes(text: string, sizeBytes: number): string {
 
 /** `metav1.Time` has whole seconds. */
 function now(): string {
-  return new Date().toISOString().replace(/\.\d+Z$/, "Z");
+  return formatTime(Date.now());
 }

@@ -1,9 +1,9 @@
-import { createHash } from "node:crypto";
 import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
+import { sha256Hex } from "../digest/digests.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
 
@@ -65,7 +65,7 @@ export class KubernetesLease implements LeasePort {
 
   constructor(options: KubernetesLeaseOptions) {
     this.#options = options;
-    this.replicaId = createHash("sha256").update(options.holder).digest("hex").slice(0, 16);
+    this.replicaId = sha256Hex(options.holder).slice(0, 16);
   }
 
   async hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState> {
@@ -238,8 +238,7 @@ export class KubernetesLease implements LeasePort {
 
   /** Exactly the version that was read. */
   async #delete(name: string, lease: JsonObject): Promise<ApiAnswer> {
-    const uid = textAt(lease, "metadata", "uid") ?? "";
-    const preconditions = { uid, resourceVersion: resourceVersionOf(lease) };
+    const preconditions = { uid: uidOf(lease), resourceVersion: resourceVersionOf(lease) };
     return this.#options.client.send({
       method: "DELETE",
       path: this.#path(name),

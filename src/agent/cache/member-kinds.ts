@@ -95,7 +95,7 @@ export class MemberKinds {
   async findGone(): Promise<void> {
     for (const [kind, reason] of this.findUnlisted().unlisted) {
       if (reason !== NOT_SERVED || this.#inGit.includes(kind) || !this.#isDue(kind)) continue;
-      if (await isKindGone(this.#ports.cluster, parseKind(kind))) {
+      if (await isKindGone(this.#ports.cluster, kind)) {
         this.#gone.add(kind);
         continue;
       }
@@ -174,10 +174,8 @@ function whyUnseen(state: FollowingState | undefined): string | undefined {
 }
 
 /** A kind is gone if no CRD defines it and no aggregated server has its group. A CRD outlives the last of its objects. */
-async function isKindGone(
-  cluster: ClusterPort,
-  { group, kind }: { readonly group: string; readonly kind: string },
-): Promise<boolean> {
+async function isKindGone(cluster: ClusterPort, kindText: string): Promise<boolean> {
+  const { group, kind } = parseKind(kindText);
   try {
     const services = await cluster.list(allOf("apiregistration.k8s.io/v1", "APIService"));
     const isElsewhere = services.some(
@@ -217,7 +215,7 @@ export async function listMembers(
   const apiVersion = apiVersionOf(served);
   const lists = await Promise.all(
     [rules.applySetId, ...rules.earlierSets].map(async (set) =>
-      cluster.list({ apiVersion, kind, namespace: "", labelSelector: memberLabel(set), name: "" }),
+      cluster.list(memberSelection({ apiVersion, kind }, set)),
     ),
   );
   return lists

@@ -56,16 +56,9 @@ export function indexRevision({ manifests, graph }: Desired, setup: Setup): Revi
 export function haveSameIndex(a: Desired, b: Desired, setup: Setup): boolean {
   if (a === b) return true;
   if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;
-  return isDeepStrictEqual(
-    indexManifests(
-      a.manifests.filter((each, at) => each !== b.manifests[at]),
-      setup,
-    ),
-    indexManifests(
-      b.manifests.filter((each, at) => each !== a.manifests[at]),
-      setup,
-    ),
-  );
+  const onlyInA = a.manifests.filter((each, at) => each !== b.manifests[at]);
+  const onlyInB = b.manifests.filter((each, at) => each !== a.manifests[at]);
+  return isDeepStrictEqual(indexManifests(onlyInA, setup), indexManifests(onlyInB, setup));
 }
 
 function indexManifests(

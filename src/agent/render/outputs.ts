@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import { uniqueBy } from "../../core/base/collections.ts";
 import { SourceError } from "../../core/base/errors.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { SelectedFile } from "../../core/manifest/files/selection.ts";
@@ -84,7 +85,7 @@ export async function renderFiles(
   return {
     files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
     // Overlays that share a broken base report it once.
-    problems: [...new Map(errors.map(({ message, problem }) => [message, problem])).values()],
+    problems: uniqueBy(errors, ({ message }) => message).map(({ problem }) => problem),
     retryAtMs: cache.backoff.retryAtMs(errors.filter(({ isTransient }) => isTransient)),
   };
 }

@@ -2,14 +2,7 @@ import { spawn } from "node:child_process";
 import { resolve as resolvePath } from "node:path";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import {
-  isJsonObject,
-  type JsonObject,
-  listAt,
-  objectAt,
-  parseJson,
-  textAt,
-} from "../../../core/object/json.ts";
+import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../../core/object/json.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 
@@ -163,7 +156,7 @@ function parseCredential(output: string, command: string): IssuedCredential {
   if (parsed === undefined) {
     throw new Error(`${command} did not print an ExecCredential as JSON`);
   }
-  const status = isJsonObject(parsed) ? objectAt(parsed, "status") : undefined;
+  const status = objectAt(parsed, "status");
   const [token, cert, key] = ["token", "clientCertificateData", "clientKeyData"].map(
     (field) => textAt(status, field) || undefined,
   );

@@ -202,13 +202,7 @@ function choose(index: KindIndex, wanted: WantedKind): DiscoveredKind | undefine
 }
 
 /** Objects that make the server serve other kinds. */
-export function servesKinds({
-  group,
-  kind,
-}: {
-  readonly group: string;
-  readonly kind: string;
-}): boolean {
+export function servesKinds({ group, kind }: WantedKind): boolean {
   return (
     (group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition") ||
     (group === "apiregistration.k8s.io" && kind === "APIService")

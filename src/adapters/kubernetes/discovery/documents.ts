@@ -1,3 +1,4 @@
+import { groupBy } from "../../../core/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -25,13 +26,7 @@ export interface DiscoveredKind {
 export type KindIndex = ReadonlyMap<string, readonly DiscoveredKind[]>;
 
 export function indexKinds(kinds: readonly DiscoveredKind[]): KindIndex {
-  const index = new Map<string, DiscoveredKind[]>();
-  for (const kind of kinds) {
-    const versions = index.get(kindKey(kind));
-    if (versions === undefined) index.set(kindKey(kind), [kind]);
-    else versions.push(kind);
-  }
-  return index;
+  return groupBy(kinds, kindKey);
 }
 
 /**
@@ -103,7 +98,7 @@ export function parseGroupList(
   return listAt(body, "groups").flatMap((group) => {
     const preferred = textAt(group, "preferredVersion", "version");
     const versions = listAt(group, "versions").map((each) => textAt(each, "version") ?? "");
-    return [...versions]
+    return versions
       .toSorted((a, b) => Number(b === preferred) - Number(a === preferred))
       .map((version) => ({ group: textAt(group, "name") ?? "", version }));
   });

@@ -55,7 +55,7 @@ const UNTYPED =
  */
 export function translateRefusal(answer: ApiAnswer, subject: RefusedSubject): ClusterError {
   const code = codeOf(answer);
-  return new ClusterError(code, `${subject.what}: ${sentenceOf(answer, { code, subject })}`, {
+  return new ClusterError(code, `${subject.what}: ${sentenceOf(answer, code, subject)}`, {
     retryAfterMs: answer.retryAfterMs,
   });
 }
@@ -130,29 +130,26 @@ function codeOfServerError(message: string): ClusterErrorCode {
   return /request is too large/.test(message) ? "too-large" : "unreachable";
 }
 
-function sentenceOf(
-  answer: ApiAnswer,
-  about: { readonly code: ClusterErrorCode; readonly subject: RefusedSubject },
-): string {
+/** Errors whose message may repeat what was sent. */
+const MAY_ECHO: ReadonlySet<ClusterErrorCode> = new Set([
+  "invalid",
+  "immutable",
+  "too-large",
+  "webhook-failed",
+  "unreachable",
+]);
+
+function sentenceOf(answer: ApiAnswer, code: ClusterErrorCode, subject: RefusedSubject): string {
+  if (subject.isSecret && MAY_ECHO.has(code)) return withoutValues(answer.body, code);
   const message = messageOf(answer.body);
-  const mayEcho =
-    about.code === "invalid" ||
-    about.code === "immutable" ||
-    about.code === "too-large" ||
-    about.code === "webhook-failed" ||
-    about.code === "unreachable";
-  if (about.subject.isSecret && mayEcho) return withoutValues(answer.body, about.code);
   const causes = causesOf(answer.body).filter(({ field }) => field !== "" && field !== "[]");
   const text =
     answer.status === 422 && causes.length > 0 ? joinCauses(causes) : message.replace(UNTYPED, "");
-  return clip(plainer(text, { status: answer.status, code: about.code }));
+  return clip(plainer(text, answer.status, code));
 }
 
 /** The server's one word, or none, in words that a person can act on. */
-function plainer(
-  text: string,
-  { status, code }: { readonly status: number; readonly code: ClusterErrorCode },
-): string {
+function plainer(text: string, status: number, code: ClusterErrorCode): string {
   if (code === "unauthorized") return "the API server rejected the credentials";
   return text === "" ? `the server returned HTTP ${status}` : text;
 }

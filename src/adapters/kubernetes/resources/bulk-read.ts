@@ -1,5 +1,6 @@
 import pLimit from "p-limit";
 import { ClusterError } from "../../../core/base/errors.ts";
+import { groupBy } from "../../../core/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
 import type { Sighting } from "../../../core/object/sighting.ts";
 
@@ -20,8 +21,9 @@ export async function readMany(
   reader: ManyReader,
 ): Promise<ReadonlyMap<ObjectKey, Sighting>> {
   const limit = pLimit(reader.concurrency);
+  const alike = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
   const groups = await Promise.all(
-    groupRefs(refs).map(async (group) => {
+    [...alike.values()].map(async (group) => {
       const names = await findNames(group, reader);
       return Promise.all(
         group.map(async (ref) => {
@@ -59,15 +61,4 @@ async function readOrSay(ref: ObjectRef, reader: ManyReader): Promise<Sighting> 
     if (!(error instanceof ClusterError)) throw error;
     return { kind: "unreadable", reason: error.message };
   }
-}
-
-function groupRefs(refs: readonly ObjectRef[]): readonly (readonly ObjectRef[])[] {
-  const groups = new Map<string, ObjectRef[]>();
-  for (const ref of refs) {
-    const key = `${ref.apiVersion} ${ref.id.kind} ${ref.id.namespace}`;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [ref]);
-    else group.push(ref);
-  }
-  return [...groups.values()];
 }
