@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, briefEntry, isPodEnd } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
   idIn,
@@ -183,11 +183,7 @@ describeReal("objects that cannot be changed", () => {
       propagationPolicy: "Foreground",
       preconditions: { uid: uidOf(old), resourceVersion: resourceVersionOf(old) },
     });
-    const ends = entries.flatMap((each, index) =>
-      each.resource === "pods" && each.verb === "delete" && each.userAgent.startsWith("kwok")
-        ? [index]
-        : [],
-    );
+    const ends = entries.flatMap((each, index) => (isPodEnd(each) ? [index] : []));
     const created = entries.findIndex(
       (each) =>
         each.user === stack.user.name &&

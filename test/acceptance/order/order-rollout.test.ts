@@ -1,6 +1,11 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
-import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  isPodEnd,
+} from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -27,7 +32,7 @@ describeReal("the order of workloads that roll", () => {
     const seen = await auditSince(mark, { namespace: stack.namespace });
     const living = new Set(old);
     const story = seen.flatMap((entry) => {
-      if (isEnd(entry) && living.delete(entry.name)) return ["an old db pod is gone"];
+      if (isPodEnd(entry) && living.delete(entry.name)) return ["an old db pod is gone"];
       const isOurs = entry.user === user.name && entry.resource === "deployments";
       return isOurs && entry.verb === "patch" && !entry.isDryRun
         ? [`${entry.name} is written`]
@@ -91,14 +96,4 @@ async function podsOf(stack: TestStack, app: string): Promise<readonly JsonObjec
 
 function nameOf(object: JsonObject): string {
   return textAt(object, "metadata", "name") ?? "";
-}
-
-/** The request by which a pod's node says that it has stopped. A busy node may say so again when the pod is gone. */
-function isEnd(entry: AuditEntry): boolean {
-  return (
-    entry.verb === "delete" &&
-    entry.resource === "pods" &&
-    entry.code === 200 &&
-    entry.userAgent.startsWith("kwok")
-  );
 }

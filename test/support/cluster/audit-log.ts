@@ -49,6 +49,16 @@ export function briefEntry(entry: AuditEntry): string {
   return `${entry.verb} ${object}${entry.isDryRun ? " dry-run" : ""} ${entry.code}`;
 }
 
+/** The request by which a pod's node says that it has stopped. A busy node may say so again when the pod is gone. */
+export function isPodEnd(entry: AuditEntry): boolean {
+  return (
+    entry.verb === "delete" &&
+    entry.resource === "pods" &&
+    entry.code === 200 &&
+    entry.userAgent.startsWith("kwok")
+  );
+}
+
 function isWanted(entry: AuditEntry, filter: AuditFilter): boolean {
   return (
     (filter.user ?? entry.user) === entry.user &&
