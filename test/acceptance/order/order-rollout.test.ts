@@ -1,11 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
-import {
-  type AuditEntry,
-  auditMark,
-  auditSince,
-  isPodEnd,
-} from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, isPodEnd } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
   deployment,
