@@ -76,7 +76,7 @@ export class StackRegistry {
     const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#waits.set(name, own);
     const stack = this.#stacks.get(name);
-    const waiters = [...this.#waits.keys()].filter((each) => this.waitsOf(each)?.stacks.has(name));
+    const waiters = [...this.#waits].filter(([, { stacks }]) => stacks.has(name));
     if (stack === undefined || waiters.length === 0) return;
     const { source, status, cache } = stack;
     const progress = JSON.stringify([
@@ -87,7 +87,7 @@ export class StackRegistry {
       cache.version,
       ...own.orphans,
     ]);
-    for (const waiter of waiters) {
+    for (const [waiter] of waiters) {
       const notified = this.#notified.get(waiter);
       if (notified !== undefined && put(notified, name, progress)) {
         this.#stacks.get(waiter)?.queue.requestPass();

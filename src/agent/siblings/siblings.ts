@@ -16,7 +16,6 @@ import type { RegisteredStack, StackRegistry } from "./registry.ts";
 
 const NO_MANIFESTS: Sibling["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
-const NOT_LIVE = { readings: NONE, waiting: NONE };
 
 /** One stack's knowledge of the other stacks in the configuration. */
 export class Siblings {
@@ -60,8 +59,6 @@ export class Siblings {
       !hasGuessedKeys(checkout, orphans);
     // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
     const isVisible = maySee(this.#setup.config, config);
-    // A spread would make this several times slower, and it runs for each pair of stacks.
-    const { readings, waiting } = isVisible ? this.#describeLive(name, open) : NOT_LIVE;
     return {
       name,
       applySetId,
@@ -69,22 +66,21 @@ export class Siblings {
       associations: config.associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       keys: isKnown ? keysOf(checkout.desired.manifests) : undefined,
-      readings,
-      waiting,
+      ...(open === undefined || !isVisible
+        ? { readings: NONE, waiting: NONE }
+        : this.#describeLive(name, open)),
     };
   }
 
   #describeLive(
     name: string,
-    open: RegisteredStack | undefined,
+    { cache, elector, state }: RegisteredStack,
   ): Pick<Sibling, "readings" | "waiting"> {
-    if (open === undefined) return NOT_LIVE;
-    const waiting = this.#registry.waitsOf(name)?.orphans ?? NONE;
     return {
       // A stack that another process leads is not waited for.
-      readings: open.cache.readings ?? (open.elector.isLeader ? undefined : NONE),
+      readings: cache.readings ?? (elector.isLeader ? undefined : NONE),
       // A suspended stack prunes nothing. Otherwise its leader, in any process, comes to the same plan.
-      waiting: waiting.size > 0 && open.state.allowsWrites ? waiting : NONE,
+      waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,
     };
   }
 
