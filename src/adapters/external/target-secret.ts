@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import type { ExternalFault } from "../../core/rollout/versions/external.ts";
+import { errorCode } from "../files/errors.ts";
 
 /** How to reach a target outside the cluster. Never logged, never part of an answer. */
 export interface TargetAccess {
@@ -65,7 +66,7 @@ function isCertificate(pem: string): boolean {
     return new X509Certificate(pem).subject !== undefined;
   } catch (error) {
     // Whatever OpenSSL finds wrong with it: it was given, and it is of no use.
-    if (!(error instanceof Error && "code" in error)) throw error;
+    if (errorCode(error) === undefined) throw error;
     return false;
   }
 }

@@ -49,13 +49,13 @@ export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<B
   await stack.source.activate();
   const manifest = findManifest(stack.source.desired?.manifests ?? [], asked);
   const ref = await findRef(stack, asked, manifest);
-  if (ref === undefined) return nobodyKnows(stack);
+  if (ref === undefined) return unknownAnswer(stack);
   const id = objectKey(ref.id);
   const sighting = await stack.setup.ports.cluster.read(ref);
   if (sighting.kind === "present") return blameLive(stack, ref.id, sighting.object, manifest);
   if (sighting.kind === "unreadable") return { kind: "unreadable", id, reason: sighting.reason };
   return manifest === undefined
-    ? nobodyKnows(stack)
+    ? unknownAnswer(stack)
     : { kind: "missing", id, stack: stack.setup.config.name };
 }
 
@@ -138,7 +138,7 @@ async function findRef(
   return { id: { ...asked, namespace }, apiVersion };
 }
 
-export function nobodyKnows(stack: Reconciler): UnknownAnswer {
+export function unknownAnswer(stack: Reconciler): UnknownAnswer {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
   return { kind: "unknown", problems, refusal: stack.errors.get("source") };
 }

@@ -3,7 +3,7 @@ import { type ObjectId, objectKey } from "../../core/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { describeConsumers } from "../../core/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { nobodyKnows, type UnknownAnswer } from "./blame.ts";
+import { type UnknownAnswer, unknownAnswer } from "./blame.ts";
 
 /** Who of one stack uses a Secret or ConfigMap; or why nobody knows what Git has. */
 export type ConsumersAnswer =
@@ -20,7 +20,7 @@ export async function findConsumers(stack: Reconciler, asked: ObjectId): Promise
   await stack.source.fetch();
   await stack.source.activate();
   const { desired } = stack.source;
-  if (desired === undefined) return nobodyKnows(stack);
+  if (desired === undefined) return unknownAnswer(stack);
   const { config, ports, rules } = stack.setup;
   const id = { ...asked, namespace: asked.namespace === "" ? config.namespace : asked.namespace };
   const sighting = await ports.cluster.read({ id, apiVersion: "v1" });

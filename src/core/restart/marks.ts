@@ -1,8 +1,8 @@
 import { CONTROL_PREFIXES } from "../base/control-keys.ts";
 import type { Digest } from "../base/digest.ts";
+import { findOwners } from "../inventory/membership.ts";
 import { type Json, type JsonObject, objectAt } from "../object/json.ts";
-import { hasPath } from "../ownership/fields/field-set.ts";
-import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { isOwnEntry } from "../ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath } from "../ownership/fields/path.ts";
 import type { SourceReference } from "../references/source-reference.ts";
 
@@ -89,7 +89,7 @@ function readOwned(
 }
 
 function isOurs(live: JsonObject, path: FieldPath, names: readonly string[]): boolean {
-  const owners = readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
+  const owners = findOwners(live, path);
   return (
     owners.length === 0 || owners.some((owner) => names.some((name) => isOwnEntry(owner, name)))
   );

@@ -4,6 +4,7 @@ import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { LedgerChange, LedgerPort } from "../../../ports/ledger-port.ts";
+import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";
 import type { RemoteClone } from "../remote/clone.ts";
@@ -173,8 +174,9 @@ class LocalLedger implements LedgerPort {
           error,
         );
       }
-      if (!(error instanceof Error && "code" in error)) throw error;
-      const isDenied = error.code === "EACCES" || error.code === "EPERM" || error.code === "EROFS";
+      const code = errorCode(error);
+      if (code === undefined) throw error;
+      const isDenied = code === "EACCES" || code === "EPERM" || code === "EROFS";
       if (!isDenied) throw error;
       throw new SourceError("forbidden", `${folder}: cannot be written`, error);
     }

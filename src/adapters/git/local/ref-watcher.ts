@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { SourceError } from "../../../core/base/errors.ts";
 import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
+import { errorCode } from "../../files/errors.ts";
 import { findRef, HEADS, TAGS } from "../store/refs.ts";
 import { findGitdir } from "./gitdir.ts";
 import { listLocalRefs } from "./ref-files.ts";
@@ -101,7 +102,7 @@ export class RefWatcher {
       this.#watchers.push(watcher);
     } catch (error) {
       // Not there yet, or no watches left: the poll sees the change.
-      if (!(error instanceof Error && "code" in error)) throw error;
+      if (errorCode(error) === undefined) throw error;
     }
   }
 

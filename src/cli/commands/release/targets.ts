@@ -10,7 +10,7 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ReleasedObject } from "../../../core/documents/release-document.ts";
 import { parentId } from "../../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../../core/inventory/status-text.ts";
-import type { Manifest } from "../../../core/manifest/manifest.ts";
+import { type Manifest, placeText } from "../../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../../core/object/json.ts";
 import { labelOf } from "../../../core/object/live-object.ts";
 import {
@@ -248,7 +248,7 @@ async function findInGit(
 }
 
 function stillInGit({ place }: Manifest, id: ObjectId): Parsed<never> {
-  const where = `${place.file}:${place.line}:${place.column}`;
+  const where = placeText(place);
   const what = `${objectKey(id)} is still in Git, so the agent would manage it again`;
   const expected = `the annotation ${CONTROL_KEYS.mode}: "off" in its manifest; once released, it can be removed from Git without being pruned`;
   return invalid(where, what, expected);
