@@ -112,21 +112,28 @@ export class BenchCluster {
     return agent;
   }
 
-  /** Counts the agent's requests from now on. It searches the audit log as text, which takes little CPU from the agent. */
-  async countRequests(matches: (line: string) => boolean): Promise<() => Promise<number>> {
+  /**
+   * Collects the agent's requests from now on, as the times at which they ended. It searches the audit log as text, which
+   * takes little CPU from the agent.
+   */
+  async recordRequests(
+    matches: (line: string) => boolean,
+  ): Promise<() => Promise<readonly number[]>> {
     const { auditLog, spareUsers } = this.address;
     const user = `"username":"${spareUsers[0].name}"`;
     let start = (await stat(auditLog)).size;
-    let count = 0;
+    const timesMs: number[] = [];
     return async () => {
       const bytes = await buffer(createReadStream(auditLog, { start }));
       const length = bytes.lastIndexOf("\n") + 1;
       start += length;
       for (const line of bytes.toString("latin1", 0, length).split("\n")) {
         const isEndOfWatch = line.includes('"verb":"watch"') && line.includes("ResponseComplete");
-        if (line.includes(user) && !isEndOfWatch && matches(line)) count += 1;
+        if (!line.includes(user) || isEndOfWatch || !matches(line)) continue;
+        const [, time] = /"stageTimestamp":"([^"]+)"/.exec(line) ?? [];
+        timesMs.push(Date.parse(time) - performance.timeOrigin);
       }
-      return count;
+      return timesMs;
     };
   }
 }

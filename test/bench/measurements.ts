@@ -77,16 +77,23 @@ async function firstSync(
   row: Row,
   rawMs: number | undefined,
 ): Promise<AgentProcess> {
-  const created = await cluster.countRequests(
+  const created = await cluster.recordRequests(
     (line) => line.includes('"code":201') && /"requestURI":"[^"]*\/app-(?![^"]*dryRun)/.test(line),
   );
   const agent = await cluster.startAgent(run, row === "sync");
-  await agent.until(async () => (await created()) >= run.size.files * OBJECTS_PER_FILE, 25);
-  const elapsedMs = performance.now() - agent.startedAtMs;
+  // The times come from the audit log, because frequent polling would slow down the agent but not the raw applies.
+  await agent.until(async () => (await created()).length >= run.size.files * OBJECTS_PER_FILE, 500);
+  const timesMs = (await created()).toSorted((a, b) => a - b);
+  const [firstMs, elapsedMs] = [timesMs[0], timesMs[timesMs.length - 1]].map(
+    (atMs) => atMs - agent.startedAtMs,
+  );
   const { cpuMs } = await agent.usage();
   await agent.cutProfile(row);
   const ratio = rawMs === undefined ? "" : `, ${(elapsedMs / rawMs).toFixed(1)} x raw`;
-  run.report(row, `${seconds(elapsedMs)}${ratio} (CPU ${seconds(cpuMs)})`);
+  run.report(
+    row,
+    `${seconds(elapsedMs)}${ratio} (first after ${seconds(firstMs)}, CPU ${seconds(cpuMs)})`,
+  );
   return agent;
 }
 
@@ -166,14 +173,14 @@ async function latency(
 }
 
 async function restart(run: Run, cluster: BenchCluster): Promise<string> {
-  const requests = await cluster.countRequests(() => true);
+  const requests = await cluster.recordRequests(() => true);
   const agent = await cluster.startAgent(run, true);
   await agent.untilInSync(run.size.stacks);
   const elapsedMs = performance.now() - agent.startedAtMs;
   await agent.untilIdle(500);
   const { cpuMs, peakMiB } = await agent.usage();
   await agent.cutProfile("restart");
-  return `${await requests()} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
+  return `${(await requests()).length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
 }
 
 export function measureVersion(main: string): string {
