@@ -243,6 +243,21 @@ test.concurrent(
   },
 );
 
+test.concurrent("many objects are created although their list hangs", LONG, async (context) => {
+  const { set, proxy, start } = await openBehindProxy(context);
+  const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+  const agent = await start();
+  await untilEqual(async () => syncedRevision(agent), first);
+
+  proxy.choose = ({ url }) => (url?.endsWith("/configmaps?limit=500") ? "hang" : undefined);
+  const added = Array.from({ length: 25 }, (_, index) => [`new-${index}`, "2"]);
+  const values = { x: "2", ...Object.fromEntries(added) };
+  const second = await set.commit({ "all.yaml": manifests(values) });
+  // The default wait is shorter than the request timeout.
+  await eventually("the commit is applied", async () => (await syncedRevision(agent)) === second);
+  expect([await set.values(), proxy.injected]).toEqual([values, ["hang"]]);
+});
+
 test.concurrent(
   "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
   LONG,

@@ -37,6 +37,9 @@ import {
 import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
 
+/** A list of names only saves requests. If it is slow, single reads follow, each of which holds only its object. */
+const NAMES_TIMEOUT_MS = 3_000;
+
 type Query = Readonly<Record<string, string>>;
 
 interface KubernetesClusterOptions {
@@ -247,6 +250,7 @@ export class KubernetesCluster implements ClusterPort {
       query: {},
       what: `list of ${like.id.kind} names`,
       accept: NAMES_ONLY,
+      timeoutMs: NAMES_TIMEOUT_MS,
       keep: (item) => ({ name: idOf(item).name }),
     });
     return new Set(items.map((item) => textAt(item, "name") ?? ""));

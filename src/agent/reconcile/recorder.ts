@@ -20,6 +20,9 @@ import type { StateStore } from "../state/store.ts";
 /** The shortest time between two writes that change only the status, fights or publisher state. */
 const STATUS_EVERY_MS = 1_000;
 
+/** A kind whose list was slow stays in the inventory, which costs one watch, and is listed again after this time. */
+const SLOW_KIND_RETRY_MS = 600_000;
+
 /** Contested paths that get a gauge of their own. */
 const CONTESTED_MAX = 20;
 
@@ -43,6 +46,7 @@ export class Recorder {
   readonly #parts: Parts;
   readonly #timer: Timer;
   readonly #changes = new StateChanges();
+  readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
   #counted: StackStatus | undefined;
   #rendered: { readonly status: StackStatus; readonly text: string } | undefined;
@@ -142,7 +146,7 @@ export class Recorder {
 
   /** The kinds and namespaces of Git and the orphans. A recorded kind stays while it may have members. */
   async #exactScope({ plan, index }: RecordedPass, before: ApplySetScope): Promise<ApplySetScope> {
-    const { cache, executor, setup } = this.#parts;
+    const { executor, setup } = this.#parts;
     const seen = uniteScopes(
       index.scope,
       scopeOf(
@@ -153,9 +157,18 @@ export class Recorder {
     if (executor.slowKeys.length > 0) return uniteScopes(seen, before);
     const kinds: string[] = [];
     for (const kind of before.kinds) {
-      if (!seen.kinds.includes(kind) && (await cache.mayHaveMembers(kind))) kinds.push(kind);
+      if (!seen.kinds.includes(kind) && (await this.#mayHaveMembers(kind))) kinds.push(kind);
     }
     return kinds.length === 0 ? seen : uniteScopes(seen, { kinds, namespaces: before.namespaces });
+  }
+
+  async #mayHaveMembers(kind: string): Promise<boolean> {
+    const { cache, requests, setup } = this.#parts;
+    const nowMs = setup.ports.clock.now();
+    if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
+    const found = await requests.run({ keys: [], send: async () => cache.mayHaveMembers(kind) });
+    if (found === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
+    return found ?? true;
   }
 
   #notify(pass: RecordedPass | undefined): void {

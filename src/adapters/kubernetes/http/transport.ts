@@ -20,7 +20,7 @@ export type ApiStream =
 export interface SendOptions {
   readonly signal?: AbortSignal | undefined;
   /** For each attempt. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Checked just before the request is written to the socket. */
   readonly mayWrite?: (() => boolean) | undefined;
 }

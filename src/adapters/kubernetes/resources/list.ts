@@ -12,6 +12,8 @@ export interface ListRequest {
   readonly what: string;
   readonly accept?: string;
   readonly signal?: AbortSignal;
+  /** For each page. */
+  readonly timeoutMs?: number;
   /** What is kept of each item. */
   readonly keep: (item: JsonObject) => JsonObject;
 }
@@ -78,6 +80,7 @@ async function getPage(
     method: "GET",
     path: `${request.path}?${query.toString()}`,
     signal: request.signal,
+    timeoutMs: request.timeoutMs,
     ...(request.accept === undefined ? {} : { accept: request.accept }),
   });
   if (answer.status === 410 && next !== "") return "expired";

@@ -187,6 +187,27 @@ test("a slow search for dependents holds only the downgrade", async () => {
   expect(fake.cluster.writes().join()).toContain("/db");
 });
 
+test("a slow list of a kind that left Git holds no revert, and the kind stays recorded until one succeeds", async () => {
+  const fake = await openSynced();
+  const secret = "{ apiVersion: v1, kind: Secret, metadata: { name: s } }";
+  fake.source.commit({ ...files("1"), "s.yaml": secret });
+  await fake.clock.pass(10_000);
+  delay(fake, "list Secret", 60_000);
+  fake.source.commit(files("1"));
+  await fake.clock.pass(1_000);
+  edit(fake, "y");
+  await fake.clock.pass(4_000);
+  expect(values(fake)).toBe("111");
+  await fake.clock.pass(120_000);
+  expect(fake.cluster.requests.filter((line) => line.startsWith("list Secret"))).toHaveLength(1);
+  expect(fake.stack.state.current?.content.scope.kinds).toContain("Secret");
+  fake.cluster.onRequest = () => undefined;
+  await fake.clock.pass(600_000);
+  edit(fake, "y");
+  await fake.clock.pass(10_000);
+  expect(fake.stack.state.current?.content.scope.kinds).not.toContain("Secret");
+});
+
 test("a slow Event holds no revert", async () => {
   const fake = await openSynced();
   delay(fake, "event", 60_000);
