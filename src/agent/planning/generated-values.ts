@@ -23,6 +23,9 @@ export class GeneratedValues {
   #lastComplete = new Map<ObjectKey, JsonObject>();
   /** The planner caches by the identity of manifests. */
   readonly #kept = new WeakMap<Manifest, Manifest>();
+  readonly #findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter((each) => fieldsOf(each).length > 0),
+  );
 
   /** By `manifestAtKey`: earlier manifests that have generated fields. */
   readonly #earlier = new Map<string, Manifest>();
@@ -42,7 +45,7 @@ export class GeneratedValues {
     if (this.#active?.desired !== desired) {
       this.#active = {
         desired,
-        generating: findGenerating(desired.manifests),
+        generating: this.#findGenerating(desired.manifests),
         kept: desired,
       };
     }
@@ -132,7 +135,3 @@ function describeConflict({ id, place }: Manifest, { path }: GeneratedField): Pr
       "the value set explicitly in the chart's values, or the live field edited to the new form",
   };
 }
-
-const findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
-  manifests.filter((each) => fieldsOf(each).length > 0),
-);

@@ -10,7 +10,7 @@ import type { StateStore } from "../state/store.ts";
 export interface PublishContext {
   readonly setup: StackSetup;
   readonly status: StackStatus;
-  readonly source: Pick<SourceTracker, "tip" | "desired" | "inputs">;
+  readonly source: Pick<SourceTracker, "tip" | "desired" | "inputs" | "privateValues">;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;

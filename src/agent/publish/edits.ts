@@ -22,7 +22,6 @@ import { dropOffers } from "../../core/offer/tracking.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { adoptBuilt } from "../adopt/built-adoption.ts";
 import { readEditable } from "../adopt/draft.ts";
-import { privateValuesOf } from "../adopt/private-values.ts";
 import type { PublishContext } from "./context.ts";
 import type { ReportPublisher } from "./reports.ts";
 
@@ -107,7 +106,7 @@ async function planFiles(
   const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
   const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
   const inFile = groupBy(named, ({ place }) => place.file);
-  const hidden = privateValuesOf(context.source);
+  const hidden = context.source.privateValues;
   const includesRights = context.setup.rules.offersRights;
   const { plain, built, refused } = sortDrifts(drifts, named, {
     includesRights,

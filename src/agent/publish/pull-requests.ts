@@ -2,7 +2,6 @@ import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
 import { NO_NOTES, withholdValues } from "../../core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
-import { privateValuesOf } from "../adopt/private-values.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 import { isTold, type Proposal, type ProposalContext } from "./edits.ts";
@@ -70,7 +69,7 @@ export class PullRequestPublisher {
   publish({ found, judged }: Omit<OfferLook, "nowMs">): void {
     const { offerRules, ports } = this.#context.setup;
     if (ports.offers === undefined) return;
-    const hidden = privateValuesOf(this.#context.source);
+    const hidden = this.#context.source.privateValues;
     const shown = found.map((each) => withholdValues(each, hidden.find(each.drift)));
     this.#proposal.book = noteOffers(
       this.#proposal.book,

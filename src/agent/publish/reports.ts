@@ -6,7 +6,6 @@ import { parseJson } from "../../core/object/json.ts";
 import { parseReport } from "../../core/report/json-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
-import { privateValuesOf } from "../adopt/private-values.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
@@ -172,7 +171,7 @@ export class ReportPublisher {
 
   #decide(drifts?: readonly DriftStatus[]): ReportDecision {
     const { elector, setup, source, status } = this.#context;
-    const hidden = privateValuesOf(source);
+    const hidden = source.privateValues;
     return planReport({
       place: this.#place,
       previous: this.#branch?.report,

@@ -31,6 +31,7 @@ export interface LiveRecord {
 export function openLiveRecord(config: AgentConfig, stacks: readonly StackConfig[]): LiveRecord {
   const shown = new Map(stacks.map((each) => [each.name, firstView(each)] as const));
   const listeners = new Set<() => void>();
+  const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
   return {
     view: {
       read: () => ({ cluster: config.cluster.name, stacks: [...shown.values()] }),
@@ -75,8 +76,6 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
     passes: [],
   };
 }
-
-const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
 
 /** Records that are kept for each stack. */
 const RECORDS_MAX = 50;

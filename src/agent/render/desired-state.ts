@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { memoizeScan } from "../../core/base/memoize.ts";
 import { findTargetKinds } from "../../core/graph/edges.ts";
 import { buildGraph } from "../../core/graph/graph.ts";
 import type { GraphInput } from "../../core/graph/input.ts";
@@ -50,6 +51,10 @@ export class DesiredStateBuilder {
     Manifest,
     { readonly keyCheck: string; readonly manifest: Manifest }
   >();
+
+  readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ rendering }) => rendering !== undefined),
+  );
 
   async assemble(list: readonly FileObjects[], options: BuildOptions): Promise<Assembled> {
     const base = this.#base;

@@ -1,5 +1,4 @@
 import type { AccessPolicy } from "../../core/access/policy.ts";
-import { memoizeScan } from "../../core/base/memoize.ts";
 import type { Parsed, Problem } from "../../core/base/problem.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
 import type { Digests } from "../../core/inputs/render-digest.ts";
@@ -91,7 +90,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { skipped } = assembly.value;
   const manifests = await withDigests(assembly.value.manifests, options);
   const lints = [
-    ...findRendered(manifests).flatMap(describeGenerated),
+    ...builder.findRendered(manifests).flatMap(describeGenerated),
     ...content.lints,
     ...assembly.value.lints,
     ...graph.lints,
@@ -133,15 +132,11 @@ function secretsOf(content: Content, variables: Variables | undefined): readonly
   return secrets.length === 0 ? secrets : withoutIdentities(secrets, content.objects.flat());
 }
 
-const findRendered = memoizeScan((manifests: readonly Manifest[]) =>
-  manifests.filter(({ rendering }) => rendering !== undefined),
-);
-
 async function withDigests(
   manifests: readonly Manifest[],
   options: CheckOutOptions,
 ): Promise<readonly Manifest[]> {
-  const rendered = findRendered(manifests);
+  const rendered = options.cache.builder.findRendered(manifests);
   if (rendered.length === 0) return manifests;
   const digests = await options.digests?.(
     rendered.some(({ rendering }) => rendering?.isSensitive === true),

@@ -43,6 +43,9 @@ export class StackInputs {
   #keyCheck: string | undefined;
   #secrets: ReadonlySet<string> = new Set();
   #secretValues = new SecretValues([]);
+  readonly #digestsOf = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.flatMap(({ digest }) => digest ?? []),
+  );
 
   constructor(setup: InputsSetup, onChange: () => void) {
     this.#setup = setup;
@@ -102,7 +105,7 @@ export class StackInputs {
   }
 
   activate({ manifests }: Desired, options: InputOptions): void {
-    const digests = digestsOf(manifests);
+    const digests = this.#digestsOf(manifests);
     const keyCheck = digests.some((digest) => isSensitive(digest)) ? this.#keyCheck : undefined;
     this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
   }
@@ -213,7 +216,3 @@ function valueOf(variables: Parsed<Variables | undefined> | undefined): Variable
 function isSame(one: unknown, other: unknown): boolean {
   return one === other || JSON.stringify(one) === JSON.stringify(other);
 }
-
-const digestsOf = memoizeScan((manifests: readonly Manifest[]) =>
-  manifests.flatMap(({ digest }) => digest ?? []),
-);

@@ -1,9 +1,12 @@
 import { SourceError } from "../../core/base/errors.ts";
+import { memoize } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
+import type { SecretValues } from "../../core/inputs/secret-values.ts";
 import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
+import { PrivateValues } from "../../core/offer/private-values.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { followsBranch } from "../../core/source/ref.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -51,6 +54,12 @@ export class SourceTracker {
   readonly #setup: StackSetup;
   readonly #parts: Parts;
   readonly #cache = openSourceCache();
+  readonly #collectPrivateValues = memoize(
+    (manifests: Desired["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
+      const values = variables?.ok === true ? variables.value?.values : undefined;
+      return new PrivateValues(manifests, secrets, Object.values(values ?? {}));
+    },
+  );
   #tip = "";
   #fetchedAtMs: number | undefined;
   #active: ActiveRevision | undefined;
@@ -86,6 +95,12 @@ export class SourceTracker {
 
   get desired(): Desired | undefined {
     return this.#active?.desired;
+  }
+
+  /** The private values of the active revision. */
+  get privateValues(): PrivateValues {
+    const { secrets, applied } = this.inputs;
+    return this.#collectPrivateValues(this.desired?.manifests ?? [], secrets, applied);
   }
 
   get problems(): readonly Problem[] {

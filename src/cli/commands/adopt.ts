@@ -1,5 +1,4 @@
 import { adoptBuilt } from "../../agent/adopt/built-adoption.ts";
-import { privateValuesOf } from "../../agent/adopt/private-values.ts";
 import { type Adoptable, findAdoptable } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Adoption } from "../../core/adopt/adoption.ts";
@@ -71,7 +70,7 @@ async function adopt(
   tree: WorkTreePort,
 ): Promise<StackAdoption> {
   const chosen = drifts.filter(({ id }) => isMeant(id, ids));
-  const hidden = privateValuesOf(stack.source);
+  const hidden = stack.source.privateValues;
   const { plain, built, refused } = sortDrifts(chosen, manifests, {
     includesRights,
     findPrivate: (drift) => hidden.find(drift),
