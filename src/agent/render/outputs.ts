@@ -1,6 +1,7 @@
 import pLimit from "p-limit";
 import { uniqueBy } from "../../core/base/collections.ts";
 import { SourceError } from "../../core/base/errors.ts";
+import { once } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { SelectedFile } from "../../core/manifest/files/selection.ts";
 import { RenderError } from "../../core/render/error.ts";
@@ -144,12 +145,4 @@ async function mapAll<Item, Result>(
   const results = items.map(async (item) => limit(work, item));
   await Promise.allSettled(results);
   return Promise.all(results);
-}
-
-function once<Value>(load: () => Promise<Value>): () => Promise<Value> {
-  let loaded: Promise<Value> | undefined;
-  return async () => {
-    loaded ??= load();
-    return loaded;
-  };
 }

@@ -1,4 +1,4 @@
-import { memoize, memoizeScan } from "../base/memoize.ts";
+import { haveSameItems, memoizeScan } from "../base/memoize.ts";
 import type { Problem } from "../base/problem.ts";
 import { stackObjectName } from "../base/stack-object-name.ts";
 import type { AgentConfig, StackConfig } from "../config/agent-config.ts";
@@ -91,7 +91,7 @@ export class AccessPolicy {
 
 /** Whether a stack may use the manifests and cached objects of another. A tenant sees only stacks with the same rights. */
 export function maySee(stack: StackConfig, other: StackConfig): boolean {
-  return !isTenant(stack) || readRightsOf(stack) === readRightsOf(other);
+  return !isTenant(stack) || haveSameReadRights(stack, other);
 }
 
 /** Whether an object could move between two stacks. If not, neither waits for the other before it prunes. */
@@ -107,11 +107,10 @@ function isTenant({ serviceAccount, allow }: StackConfig): boolean {
   );
 }
 
-/** Every pass compares these for each other stack. */
-const readRightsOf = memoize(({ serviceAccount, allow }: StackConfig): string =>
-  JSON.stringify([
-    serviceAccount?.namespace,
-    serviceAccount?.name,
-    allow?.namespaces.toSorted() ?? [],
-  ]),
-);
+function haveSameReadRights(a: StackConfig, b: StackConfig): boolean {
+  return (
+    a.serviceAccount?.namespace === b.serviceAccount?.namespace &&
+    a.serviceAccount?.name === b.serviceAccount?.name &&
+    haveSameItems(a.allow?.namespaces.toSorted() ?? [], b.allow?.namespaces.toSorted() ?? [])
+  );
+}

@@ -15,6 +15,33 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
   };
 }
 
+/** Memoizes pure functions that belong to no class, for as long as the owner of this object lives. */
+export class Memos {
+  readonly #memoized = new WeakMap<object, unknown>();
+
+  /** As `memoize(compute)(subject, ...rest)`. Results are stored by function, so `compute` must not be a closure. */
+  call<Subject extends object, Rest extends readonly unknown[], Result>(
+    compute: (subject: Subject, ...rest: Rest) => Result,
+    subject: Subject,
+    ...rest: NoInfer<Rest>
+  ): Result {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that it wraps
+    const known = this.#memoized.get(compute) as typeof compute | undefined;
+    const memoized = known ?? memoize(compute);
+    if (known === undefined) this.#memoized.set(compute, memoized);
+    return memoized(subject, ...rest);
+  }
+}
+
+/** A value that is computed at its first use. */
+export function once<Value>(compute: () => Value): () => Value {
+  let known: { readonly value: Value } | undefined;
+  return () => {
+    known ??= { value: compute() };
+    return known.value;
+  };
+}
+
 /** Remembers only the latest call of a pure function, for results that are too large to keep for every argument. */
 export function memoizeLast<Subject extends object, Result>(
   compute: (subject: Subject) => Result,

@@ -1,5 +1,5 @@
 import { groupBy } from "../base/group-by.ts";
-import { memoizeScan } from "../base/memoize.ts";
+import { memoizeScan, once } from "../base/memoize.ts";
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
 import { kindKey, parseKind } from "../object/object-id.ts";
 
@@ -12,11 +12,10 @@ export type Naming = (id: string) => string;
  */
 export function nameObjects(stack: StackStatus): Naming {
   // Found at the first use, because most passes name nothing.
-  let ambiguous: ReadonlySet<string> | undefined;
+  const ambiguous = once(() => findAmbiguousKinds(stack));
   return (id) => {
-    ambiguous ??= findAmbiguousKinds(stack);
     const { kind, rest } = partsOf(id);
-    return ambiguous.has(kind) ? id : kind + rest;
+    return ambiguous().has(kind) ? id : kind + rest;
   };
 }
 

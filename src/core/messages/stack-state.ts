@@ -1,4 +1,3 @@
-import { memoizeScan } from "../base/memoize.ts";
 import { countText, shortCommit } from "../base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
@@ -80,16 +79,9 @@ function findRefusedPart({ refusals, problems, revision }: StackStatus): StateIn
   return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
 }
 
-const findStackModes = memoizeScan((objects: readonly ObjectStatus[]) =>
-  objects
-    .filter(({ modeFrom }) => modeFrom === "stack")
-    .slice(0, 1)
-    .map(({ mode }) => mode),
-);
-
 /** That the whole stack is left as it is stands nowhere else. */
 function withMode(state: StateInWords, { objects }: StackStatus): StateInWords {
-  const [mode] = findStackModes(objects);
+  const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
   if (mode === "observe") {
     return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
   }

@@ -1,4 +1,3 @@
-import { memoize } from "../base/memoize.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
 import { compileExpression, compilePath } from "../catalogue/schema/entries.ts";
 import type { AutoscalerEntry } from "../catalogue/schema/integration.ts";
@@ -127,13 +126,10 @@ const BUILT_IN = CATALOGUE.flatMap(({ ownership }) => ownership?.autoscalers ?? 
 export function autoscalerEntries(
   configured?: readonly AutoscalerEntry[],
 ): readonly AutoscalerEntry[] {
-  return configured === undefined ? BUILT_IN : withBuiltIn(configured);
+  if (configured === undefined) return BUILT_IN;
+  const kept = BUILT_IN.filter(({ kind }) => !configured.some((each) => each.kind === kind));
+  return [...configured, ...kept];
 }
-
-const withBuiltIn = memoize((configured: readonly AutoscalerEntry[]) => [
-  ...configured,
-  ...BUILT_IN.filter(({ kind }) => !configured.some((each) => each.kind === kind)),
-]);
 
 /** What one autoscaler asks for, and the entry that explains it. */
 interface ScalingPolicies {

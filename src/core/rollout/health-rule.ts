@@ -1,4 +1,4 @@
-import { memoize } from "../base/memoize.ts";
+import { once } from "../base/memoize.ts";
 import { CATALOGUE } from "../catalogue/catalogue.ts";
 import { compileExpression, kindPatternsOf } from "../catalogue/schema/entries.ts";
 import type { HealthEntry } from "../catalogue/schema/integration.ts";
@@ -42,19 +42,19 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
   };
 }
 
-const ENTRIES = indexByKind(CATALOGUE.flatMap(({ health = [] }) => health));
+/** Entries are parsed on first use, which keeps the catalogue out of the start-up time. */
+const ENTRIES = indexByKind(
+  CATALOGUE.flatMap(({ health = [] }) => health).map((entry) => ({
+    ...entry,
+    compile: once(() => ({
+      ready: compileExpression(entry.ready),
+      progressing: compileExpression(entry.progressing),
+      failed: compileExpression(entry.failed),
+      observedGeneration: entry.observedGeneration,
+    })),
+  })),
+);
 
 export function findCatalogueRule(object: JsonObject): HealthRule | undefined {
-  const entry = isBuiltInKind(object) ? undefined : ENTRIES.get(kindKey(idOf(object)));
-  return entry === undefined ? undefined : compileEntry(entry);
+  return isBuiltInKind(object) ? undefined : ENTRIES.get(kindKey(idOf(object)))?.compile();
 }
-
-/** Entries are parsed on first use, which keeps the catalogue out of the start-up time. */
-const compileEntry = memoize(
-  (entry: HealthEntry): HealthRule => ({
-    ready: compileExpression(entry.ready),
-    progressing: compileExpression(entry.progressing),
-    failed: compileExpression(entry.failed),
-    observedGeneration: entry.observedGeneration,
-  }),
-);

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { findReplaced, memoize } from "../base/memoize.ts";
+import { findReplaced, once } from "../base/memoize.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
 import { isSettled } from "../documents/status-predicates.ts";
 import { objectKey } from "../object/object-id.ts";
@@ -28,12 +28,14 @@ export class ObjectStatuses {
   ): ObjectSummary {
     const changed = new Map<number, ObjectStatus>();
     const writing: number[] = [];
+    const previousById = once(() => indexStatuses(previous));
     for (const index of this.#findOutdated(plans, previous)) {
       const plan = plans[index];
       if (plan === undefined) continue;
       const id = objectKey(plan.ref.id);
-      const made = summarize(plan, findStatus(previous, index, id));
-      const known = findStatus(this.#objects, index, id);
+      const before = previous[index]?.id === id ? previous[index] : previousById().get(id);
+      const made = summarize(plan, before);
+      const known = this.#objects[this.#positions.get(id) ?? -1];
       const status = known !== undefined && dequal(known, made) ? known : made;
       if (status !== this.#objects[index]) changed.set(index, status);
       if ((plan.step ?? plan.answer ?? plan.restartsPods) !== undefined) writing.push(index);
@@ -81,16 +83,6 @@ function countUnsettled(status: ObjectStatus | undefined): number {
   return status === undefined || isSettled(status) ? 0 : 1;
 }
 
-function findStatus(
-  objects: readonly ObjectStatus[],
-  index: number,
-  id: string,
-): ObjectStatus | undefined {
-  return objects[index]?.id === id ? objects[index] : indexStatuses(objects).get(id);
+export function indexStatuses(objects: readonly ObjectStatus[]): ReadonlyMap<string, ObjectStatus> {
+  return new Map(objects.map((each) => [each.id, each]));
 }
-
-export const indexStatuses: (
-  objects: readonly ObjectStatus[],
-) => ReadonlyMap<string, ObjectStatus> = memoize(
-  (objects) => new Map(objects.map((each) => [each.id, each])),
-);

@@ -1,7 +1,7 @@
 import { isDenial } from "../access/denial.ts";
-import { memoize } from "../base/memoize.ts";
+import { once } from "../base/memoize.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { awaitsRestart } from "../documents/status-predicates.ts";
+import { awaitsRestart, withoutReady } from "../documents/status-predicates.ts";
 import { STACK_ORIGIN } from "../rollout/verdict.ts";
 import { indexStatuses } from "./object-statuses.ts";
 
@@ -25,26 +25,26 @@ export function isAtRest(status: StackStatus): boolean {
   // A busy server has only postponed the write.
   if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
   const refused = new Set(status.refusals.map((each) => each.id));
+  const byId = once(() => indexStatuses(status.objects));
   const open = status.drift.filter((each) => each.action === "open");
   // While the first write of an object is refused, there is no applied state to revert to.
   const isReverting = open.some(
-    ({ id }) => !refused.has(id) || indexStatuses(status.objects).get(id)?.appliedRevision !== "",
+    ({ id }) => !refused.has(id) || byId().get(id)?.appliedRevision !== "",
   );
   if (isReverting) return false;
-  const moving = findUnended(status.objects).filter(({ id }) => !refused.has(id));
+  const moving = withoutReady(status.objects).filter(
+    (each) => !isEnded(each) && !refused.has(each.id),
+  );
   return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
 }
 
-const findUnended = memoize((objects: readonly ObjectStatus[]) =>
-  objects.filter((each) => !isEnded(each)),
-);
-
 /** Targets come first, so a chain ends in one round. */
 function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
+  const byId = once(() => indexStatuses(objects));
   const left = new Map(held.map((each) => [each.id, each]));
   const others: Others = {
-    isResting: (id) => !left.has(id) && indexStatuses(objects).has(id),
-    isReady: (id) => indexStatuses(objects).get(id)?.phase === "Ready",
+    isResting: (id) => !left.has(id) && byId().has(id),
+    isReady: (id) => byId().get(id)?.phase === "Ready",
   };
   for (let size = -1; size !== left.size; ) {
     size = left.size;

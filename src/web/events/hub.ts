@@ -1,4 +1,5 @@
 import type { Writable } from "node:stream";
+import { once } from "../../core/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
 
@@ -130,11 +131,6 @@ function frameEvents(frame: Frame, before: Frame | undefined, nowMs: number): Fr
     return frameEvent(frame, main, nowMs);
   });
   return { id: frame.id, whole, shrunk, beforeId: before?.id ?? "" };
-}
-
-function once(make: () => string): () => string {
-  let made: string | undefined;
-  return () => (made ??= make());
 }
 
 /** @see https://html.spec.whatwg.org/multipage/server-sent-events.html */

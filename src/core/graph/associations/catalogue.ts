@@ -1,5 +1,5 @@
 import { groupBy } from "../../base/group-by.ts";
-import { memoize } from "../../base/memoize.ts";
+import { once } from "../../base/memoize.ts";
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
 import { kindPatternsOf } from "../../catalogue/schema/entries.ts";
 import type { AssociationEntry, ReferenceEntry } from "../../catalogue/schema/integration.ts";
@@ -36,8 +36,6 @@ export interface CatalogueEntry extends Association {
 
 /** The active associations, by kind key of the dependent. */
 export interface Catalogue {
-  /** The dependents' kinds and patterns. */
-  readonly kinds: readonly string[];
   get(kind: string): readonly CatalogueEntry[];
   has(kind: string): boolean;
 }
@@ -52,37 +50,34 @@ const DEFAULTS = {
   selector: "any",
 } as const;
 
-/**
- * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
- * same kind and field, and `enabled: false` leaves it out.
- */
-export const resolveCatalogue = memoize(makeCatalogue);
-
-const indexBuiltIn = memoize((catalogue: typeof CATALOGUE) => {
-  const builtIn = catalogue.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [
+const indexBuiltIn = once(() => {
+  const builtIn = CATALOGUE.flatMap(({ associations = [], secrets }): CatalogueEntry[] => [
     ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
     ...(secrets?.references ?? []).flatMap(expandReference),
   ]);
   return groupBy(builtIn, ({ kind }) => kind);
 });
 
-function makeCatalogue(configured: readonly Association[]): Catalogue {
-  const known = indexBuiltIn(CATALOGUE);
-  const own = groupBy(configured, ({ kind }) => kind);
+/**
+ * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
+ * same kind and field, and `enabled: false` leaves it out. Each kind is resolved at its first use.
+ */
+export function resolveCatalogue(configured: readonly Association[]): Catalogue {
   const resolved = new Map<string, readonly CatalogueEntry[]>();
   function get(kind: string): readonly CatalogueEntry[] {
-    const entries = resolved.get(kind) ?? merge(entriesFor(kind, known), entriesFor(kind, own));
+    const entries = resolved.get(kind) ?? resolveKind(kind, configured);
     resolved.set(kind, entries);
     return entries;
   }
-  return { kinds: [...known.keys(), ...own.keys()], get, has: (kind) => get(kind).length > 0 };
+  return { get, has: (kind) => get(kind).length > 0 };
 }
 
-function entriesFor<Entry>(
-  kind: string,
-  index: ReadonlyMap<string, readonly Entry[]>,
-): readonly Entry[] {
-  return [kind, ...kindPatternsOf(kind)].flatMap((key) => index.get(key) ?? []);
+function resolveKind(kind: string, configured: readonly Association[]): readonly CatalogueEntry[] {
+  const keys = [kind, ...kindPatternsOf(kind)];
+  return merge(
+    keys.flatMap((key) => indexBuiltIn().get(key) ?? []),
+    keys.flatMap((key) => configured.filter((each) => each.kind === key)),
+  );
 }
 
 function merge(
@@ -131,7 +126,7 @@ export function findDependentKinds(
   associations: readonly Association[],
 ): readonly string[] {
   const catalogue = resolveCatalogue(associations);
-  const kinds = catalogue.kinds
+  const kinds = [...indexBuiltIn().keys(), ...associations.map(({ kind }) => kind)]
     .flatMap((kind) => catalogue.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
     .map(({ kind }) => kind);

@@ -34,13 +34,11 @@ interface ManagerEntries {
   readonly isStripped: boolean;
 }
 
-/** Of one object only, for parsed sets are far larger than their text: a decision asks about the same one again and again. */
-const readLast = memoizeLast(readAll);
-
-/** Reads the ownership of a live object. Never throws: what is malformed is counted. */
-export function readManagerEntries(live: JsonObject): ManagerEntries {
-  return readLast(live);
-}
+/**
+ * Reads the ownership of a live object. Never throws: what is malformed is counted. Only the last result is kept, because
+ * parsed sets are far larger than their text, and a decision asks about the same object many times.
+ */
+export const readManagerEntries = memoizeLast(readAll);
 
 /** The entries under these names alone: the others are not even parsed. */
 export function readEntriesOf(

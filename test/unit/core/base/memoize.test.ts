@@ -1,6 +1,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { memoizeByText, memoizeLast, memoizeScan } from "../../../../src/core/base/memoize.ts";
+import {
+  Memos,
+  memoizeByText,
+  memoizeLast,
+  memoizeScan,
+} from "../../../../src/core/base/memoize.ts";
 
 function makeItems(length: number) {
   return Array.from({ length }, (_, value) => ({ value }));
@@ -30,6 +35,19 @@ test("replacing one item scans only its slice again", () => {
   scan(items);
   scan(items.with(5_000, { value: -1 }));
   expect(scanned).toBe(10_256);
+});
+
+function extend(subject: object, extra: number) {
+  return { ...subject, extra };
+}
+
+test("Memos keeps results apart by function, arguments and owner", () => {
+  const [memos, subject] = [new Memos(), { value: 1 }];
+  const first = memos.call(extend, subject, 1);
+  expect(memos.call(Object.keys, subject)).toEqual(["value"]);
+  expect(memos.call(extend, subject, 1)).toBe(first);
+  expect(new Memos().call(extend, subject, 1)).not.toBe(first);
+  expect(memos.call(extend, subject, 2)).toEqual({ value: 1, extra: 2 });
 });
 
 test("memoizeLast keeps the result for the latest argument only", () => {
