@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { Memos } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { Blame } from "../../core/documents/blame.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
@@ -86,8 +87,9 @@ async function readGit(
   const grounds = findReleaseGrounds({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];
   const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
+  const stamp = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
-    intent: buildIntent({ ...applied, body }, { rules, revision, digest: ports.digest }).body,
+    intent: buildIntent({ ...applied, body }, stamp).body,
     revision,
     released: findReleased({ id: manifest.id, body: manifest.body, live }, grounds).paths,
   };

@@ -1,5 +1,5 @@
 import { groupBy } from "../base/group-by.ts";
-import { haveSameItems, memoize } from "../base/memoize.ts";
+import { haveSameItems } from "../base/memoize.ts";
 import { noteTransferred } from "../drift/attribution.ts";
 import { noteReverts } from "../drift/fights/history.ts";
 import type { Edge } from "../graph/model/edge.ts";
@@ -44,8 +44,8 @@ export function learnChanges(
   const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
     const memory = noteOrphans(learnOutcome(each, outcomes.get(key), look), orphans);
-    const targets =
-      memory.refused === undefined ? [] : (indexEdges(look.desired.graph.edges).get(key) ?? []);
+    if (memory.refused === undefined) return [key, memory] as const;
+    const targets = look.memos.call(indexEdges, look.desired.graph.edges).get(key) ?? [];
     const isUnblocked = targets.some(
       ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
     );
@@ -226,6 +226,6 @@ function withoutBackOff(memory: ObjectMemory): ObjectMemory {
   return refused === undefined ? memory : { ...memory, refused: { ...refused, retryAtMs: 0 } };
 }
 
-const indexEdges = memoize((edges: readonly Edge[]) =>
-  groupBy(edges, (edge) => objectKey(edge.dependent)),
-);
+function indexEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(edges, (edge) => objectKey(edge.dependent));
+}

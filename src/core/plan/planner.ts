@@ -1,4 +1,3 @@
-import { memoize } from "../base/memoize.ts";
 import type { Lint } from "../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import { describeUnlisted } from "../released/lints.ts";
@@ -114,15 +113,15 @@ function findLints(world: World, look: Look): readonly Lint[] {
   return [
     ...describeUnlisted(look.autoscalers.unlisted),
     ...describeUnseenSources(look.sources),
-    ...firstLints(world.select(selectManifestLints)),
+    ...look.memos.call(firstLints, world.select(selectManifestLints)),
     ...findIdleRules(world),
-    ...firstLints(world.select(selectReleaseLints)),
+    ...look.memos.call(firstLints, world.select(selectReleaseLints)),
   ].slice(0, LINTS_MAX);
 }
 
-const firstLints = memoize((lints: ReadonlyMap<ObjectKey, readonly Lint[]>) =>
-  [...lints.values()].flat().slice(0, LINTS_MAX),
-);
+function firstLints(lints: ReadonlyMap<ObjectKey, readonly Lint[]>): readonly Lint[] {
+  return [...lints.values()].flat().slice(0, LINTS_MAX);
+}
 
 function selectManifestLints(
   key: ObjectKey,

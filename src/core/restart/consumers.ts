@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
 import type { Mode } from "../base/mode.ts";
 import type { Consumer } from "../documents/consumers.ts";
-import { type Association } from "../graph/associations/catalogue.ts";
+import { type Association, resolveCatalogue } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
 import type { Sighting } from "../object/sighting.ts";
@@ -28,6 +28,7 @@ export function describeConsumers(
   grounds: ConsumerGrounds,
 ): readonly Consumer[] {
   const { associations = [], sighting } = grounds;
+  const catalogue = resolveCatalogue(associations);
   const live = sighting.kind === "present" ? sighting.object : undefined;
   return manifests.flatMap((manifest) => {
     const specs =
@@ -37,7 +38,7 @@ export function describeConsumers(
     const references = specs
       .flatMap(findSourceReferences)
       .filter(({ kind, name }) => kind === source.kind && name === source.name);
-    const fields = sourceFieldsOf(manifest.id, associations);
+    const fields = sourceFieldsOf(manifest.id, catalogue);
     const named = fields
       .filter((entry) => acceptsTarget(entry, live))
       .flatMap((entry) => findFieldReferences(manifest, entry))

@@ -1,7 +1,10 @@
 import { uniqueBy } from "../base/collections.ts";
 import { groupBy } from "../base/group-by.ts";
-import { memoize } from "../base/memoize.ts";
-import { type Association, resolveCatalogue } from "../graph/associations/catalogue.ts";
+import {
+  type Association,
+  type Catalogue,
+  resolveCatalogue,
+} from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
@@ -51,10 +54,7 @@ export function searchSources(
   { imagePullSecrets }: FindOptions,
 ): Found {
   const spec = objectAt(body, ...template, "spec");
-  return spec === undefined ? NOTHING_FOUND : searchSpec(spec, imagePullSecrets);
-}
-
-const searchSpec = memoize((spec: JsonObject, imagePullSecrets: boolean): Found => {
+  if (spec === undefined) return NOTHING_FOUND;
   const references = findSourceReferences(spec).filter(
     ({ pullsImages }) => imagePullSecrets || !pullsImages,
   );
@@ -63,7 +63,7 @@ const searchSpec = memoize((spec: JsonObject, imagePullSecrets: boolean): Found 
   );
   const used = all.slice(0, SOURCES_MAX);
   return { used, leftOut: all.length - used.length };
-});
+}
 
 function describe(group: readonly SourceReference[]): readonly UsedSource[] {
   const [first] = group;
@@ -79,26 +79,23 @@ function describe(group: readonly SourceReference[]): readonly UsedSource[] {
 }
 
 /** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
-export function sourceFieldsOf(
-  id: ObjectId,
-  associations: readonly Association[],
-): readonly Association[] {
-  const entries = resolveCatalogue(associations).get(kindKey(id));
-  return entries.filter(({ selector }) => selector === "source");
+export function sourceFieldsOf(id: ObjectId, catalogue: Catalogue): readonly Association[] {
+  return catalogue.get(kindKey(id)).filter(({ selector }) => selector === "source");
 }
 
 /** The Secrets and ConfigMaps of a custom resource's own namespace for which it can carry the uid label. */
-export const findOperatorSources = memoize(
-  (manifest: Manifest, associations: readonly Association[]): readonly UsedSource[] => {
-    const found = sourceFieldsOf(manifest.id, associations)
-      .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
-      .flatMap((entry) => findFieldReferences(manifest, entry))
-      .filter(({ id }) => id.namespace === manifest.id.namespace);
-    return uniqueBy(
-      found.map(({ id }) => id),
-      objectKey,
-    )
-      .slice(0, SOURCES_MAX)
-      .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
-  },
-);
+export function findOperatorSources(
+  manifest: Manifest,
+  associations: readonly Association[],
+): readonly UsedSource[] {
+  const found = sourceFieldsOf(manifest.id, resolveCatalogue(associations))
+    .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
+    .flatMap((entry) => findFieldReferences(manifest, entry))
+    .filter(({ id }) => id.namespace === manifest.id.namespace);
+  return uniqueBy(
+    found.map(({ id }) => id),
+    objectKey,
+  )
+    .slice(0, SOURCES_MAX)
+    .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
+}

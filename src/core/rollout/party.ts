@@ -1,3 +1,4 @@
+import type { Memos } from "../base/memoize.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import type { RolloutReading } from "./reading.ts";
@@ -6,6 +7,8 @@ import type { Verdict } from "./verdict.ts";
 /** One end of an edge, as a pass knows it when it decides. */
 export interface Party {
   readonly id: ObjectId;
+  /** For judging `reading` once: every edge to an object asks again, and waves make many edges. */
+  readonly memos: Memos;
   readonly sighting: "present" | "absent" | "unreadable" | "not-served";
   /** The missing permission, if that is why it is unreadable. */
   readonly denial?: string;

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { Memos } from "../../../src/core/base/memoize.ts";
 import { buildGraph } from "../../../src/core/graph/graph.ts";
 import { isMember } from "../../../src/core/inventory/membership.ts";
 import type { Manifest } from "../../../src/core/manifest/manifest.ts";
@@ -113,6 +114,7 @@ export function lookOf(written: WrittenLook): Look {
     nowMs: written.nowMs ?? NOW_MS,
     rules,
     digest,
+    memos: new Memos(),
     desired: desiredOf(written.git),
     sightings: new Map<ObjectKey, Sighting>([
       ...present.map(([key, object]) => [key, { kind: "present", object }] as const),
@@ -192,7 +194,7 @@ export function appliedAt(
   written: { readonly onto?: JsonObject; readonly rules?: Partial<StackRules> } = {},
 ): JsonObject {
   const rules = rulesOf(written.rules);
-  const { body } = buildIntent(manifest, { rules, revision, digest });
+  const { body } = buildIntent(manifest, { rules, revision, digest, memos: new Memos() });
   return applyObject(written.onto, body, rules.manager);
 }
 
@@ -204,7 +206,8 @@ export function runningAt(manifest: Manifest, revision: string, version: string)
 
 /** The hash of the intent of a manifest of `shop`. */
 export function hashOf(manifest: Manifest): string {
-  return buildIntent(manifest, { rules: rulesOf(), revision: NEW, digest }).hash;
+  return buildIntent(manifest, { rules: rulesOf(), revision: NEW, digest, memos: new Memos() })
+    .hash;
 }
 
 export function keyFrom(id: string): ObjectKey {

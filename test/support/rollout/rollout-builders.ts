@@ -1,3 +1,4 @@
+import { Memos } from "../../../src/core/base/memoize.ts";
 import { type Edge, type Gate, makeEdge } from "../../../src/core/graph/model/edge.ts";
 import { type JsonObject, objectAt } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
@@ -145,6 +146,7 @@ export function partyOf(reading: RolloutReading, rest: Partial<Party> = {}): Par
     reading,
     intent: reading.object,
     change: "none",
+    memos: new Memos(),
     isRecreated: false,
     isDrifted: false,
     refusal: undefined,

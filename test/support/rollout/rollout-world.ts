@@ -1,3 +1,4 @@
+import { Memos } from "../../../src/core/base/memoize.ts";
 import { type Edge, makeEdge } from "../../../src/core/graph/model/edge.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import type { ObjectId } from "../../../src/core/object/object-id.ts";
@@ -189,6 +190,7 @@ function partyOfObject(object: WorldObject): Party {
     reading,
     intent: bodyOf(object, object.git),
     change: isSameWish(object.applied, object.git) ? "none" : "pending",
+    memos: new Memos(),
     isRecreated: false,
     isDrifted: object.applied !== undefined && !isSameWish(object.live?.spec, object.applied),
     refusal: undefined,

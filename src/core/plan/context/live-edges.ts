@@ -1,10 +1,9 @@
 import { dequal } from "dequal";
 import { uniqueBy } from "../../base/collections.ts";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { memoize } from "../../base/memoize.ts";
 import { findAfterEdges } from "../../graph/annotations/after.ts";
 import { isOrderKey } from "../../graph/annotations/user-edges.ts";
-import { type Association, resolveCatalogue } from "../../graph/associations/catalogue.ts";
+import { type Catalogue, resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findLiveEdges } from "../../graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../graph/input.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
@@ -52,16 +51,16 @@ function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {
   return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
 }
 
-function mayRefer(object: JsonObject, associations: readonly Association[]): boolean {
+function mayRefer(object: JsonObject, catalogue: Catalogue): boolean {
   return (
-    annotationOf(object, CONTROL_KEYS.after) !== undefined ||
-    resolveCatalogue(associations).has(kindKey(idOf(object)))
+    annotationOf(object, CONTROL_KEYS.after) !== undefined || catalogue.has(kindKey(idOf(object)))
   );
 }
 
 function selectReferring(key: ObjectKey, { look }: World): Written | undefined {
   const body = findLive(key, look);
-  return body && mayRefer(body, look.rules.associations) ? { id: idOf(body), body } : undefined;
+  const catalogue = look.memos.call(resolveCatalogue, look.rules.associations);
+  return body && mayRefer(body, catalogue) ? { id: idOf(body), body } : undefined;
 }
 
 function selectAppliedOrder(key: ObjectKey, { cases }: World): Written | undefined {
@@ -77,19 +76,15 @@ function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | u
   return cases.has(key) || look.members.has(key) ? undefined : findLive(key, look);
 }
 
-/** Every stack asks about the objects of all others. */
-const mayReferOnce = memoize(mayRefer);
-
 /** Those of live objects of the other stacks of this process: what depends on an object of ours may be anybody's. */
 function findSiblingEdges({ cases, look }: World): readonly Edge[] {
   const { desired, rules, siblings } = look;
   return siblings.flatMap((sibling) => {
     const { associations, readings } = sibling;
+    const catalogue = resolveCatalogue(associations);
     const live: Written[] = [];
     for (const [key, { object }] of readings ?? []) {
-      if (!mayReferOnce(object, associations) || cases.has(key) || !isOfSibling(object, sibling)) {
-        continue;
-      }
+      if (!mayRefer(object, catalogue) || cases.has(key) || !isOfSibling(object, sibling)) continue;
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
     if (live.length === 0) return [];

@@ -1,6 +1,5 @@
 import { isDenial } from "../../access/denial.ts";
 import { groupBy } from "../../base/group-by.ts";
-import { memoize } from "../../base/memoize.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { type JsonObject, textAt } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
@@ -16,7 +15,7 @@ import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Verdict } from "../../rollout/verdict.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
-import { isSettledByOthers } from "../desired/live-match.ts";
+import { isLeftAlone, isSettledByOthers } from "../desired/live-match.ts";
 import { isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
 import {
   type Desired,
@@ -94,16 +93,19 @@ export function findParty(world: World, id: ObjectId): Party {
   const item = world.cases.get(key);
   const plan = world.decided.get(key);
   const isLeft = item !== undefined && isLeftToOthers(item);
+  const { memos } = world.look;
+  const isSettled = item !== undefined && isLeftAlone(item) && memos.call(isSettledByOthers, item);
   return {
     id,
+    memos,
     ...findReading(world, key),
     intent: isLeft ? undefined : item?.wanted.expected,
-    change: isSettledByOthers(item) ? "none" : findChange(item, plan),
+    change: isSettled ? "none" : findChange(item, plan),
     isRecreated: item?.isRecreated === true,
     isDone: item?.ended === "complete",
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? UNDECIDED : describeDecided(world, plan)),
-    ...(isLeft || isSettledByOthers(item) ? { isDrifted: false } : {}),
+    ...(isLeft || isSettled ? { isDrifted: false } : {}),
   };
 }
 
@@ -237,7 +239,7 @@ export function findLockstepInto(world: World, target: ObjectKey): readonly Edge
 }
 
 export function findGitLockstepInto(world: World, target: ObjectKey): readonly Edge[] {
-  return indexGitLockstep(world.gated).get(target) ?? [];
+  return world.look.memos.call(indexLockstep, world.gated).get(target) ?? [];
 }
 
 function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
@@ -246,8 +248,6 @@ function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly 
     ({ target }) => objectKey(target),
   );
 }
-
-const indexGitLockstep = memoize(indexLockstep);
 
 function indexLiveLockstep(world: World): ReadonlyMap<ObjectKey, readonly Edge[]> {
   return indexLockstep(findLiveOnlyEdges(world));

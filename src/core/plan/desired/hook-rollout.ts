@@ -1,4 +1,3 @@
-import { memoize } from "../../base/memoize.ts";
 import {
   type Edge,
   type Graph,
@@ -79,7 +78,7 @@ export function findGatedEdges(
   ].filter((edge) => !edge.informational);
 }
 
-const findUsedByMain = memoize(({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> => {
+function findUsedByMain({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> {
   const hooks = new Set(
     stages
       .flat()
@@ -88,7 +87,7 @@ const findUsedByMain = memoize(({ stages, edges }: HookOrder): ReadonlySet<Objec
   );
   const uses = edges.filter(({ dependent }) => !hooks.has(objectKey(dependent)));
   return new Set(uses.map(({ target }) => objectKey(target)));
-});
+}
 
 function describeHooks(
   hooks: readonly ObjectCase[],
@@ -106,7 +105,7 @@ function describeHooks(
     isInstalling: open.some(
       ({ manifest }) => manifest.hook?.occasions.includes("upgrade") === false,
     ),
-    used: findUsedByMain(order),
+    used: look.memos.call(findUsedByMain, order),
   };
   const supports = hooks.flatMap((item) =>
     item.manifest.hook?.isTask === false
@@ -188,13 +187,13 @@ function isSupportDue(
   return isInstalling && occasions.includes("install");
 }
 
-function isUnfinished(item: ObjectCase, { readings }: Look): boolean {
+function isUnfinished(item: ObjectCase, { readings, memos }: Look): boolean {
   if (item.hook?.status !== "managed") return item.ended !== "complete";
   if (hasChange(item)) return true;
   const reading = readings.get(item.key);
   const isAwaited =
     item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";
-  return isAwaited && reading !== undefined && assessHealth(reading).kind !== "ok";
+  return isAwaited && reading !== undefined && memos.call(assessHealth, reading).kind !== "ok";
 }
 
 function asDone(item: ObjectCase, hook: HookProgress): ObjectCase {

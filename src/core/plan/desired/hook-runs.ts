@@ -1,5 +1,5 @@
 import type { Digest } from "../../base/digest.ts";
-import { memoize } from "../../base/memoize.ts";
+import type { Memos } from "../../base/memoize.ts";
 import { type HookState, hasFailed, parseHookState, type Run } from "../../hooks/state.ts";
 import { isOfRun, statusOf } from "../../hooks/task.ts";
 import { eventsOf, type Hook, type Occasion } from "../../manifest/hook-annotations.ts";
@@ -158,18 +158,20 @@ interface Digests {
   readonly all: string;
 }
 
-function digestsOf({ desired, digest }: Look): Digests {
-  return digestManifests(desired.manifests, digest);
+function digestsOf({ desired, digest, memos }: Look): Digests {
+  return memos.call(digestManifests, desired.manifests, digest, memos);
 }
 
-const digestManifests = memoize((manifests: readonly Manifest[], digest: Digest): Digests => {
+function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
   const others = manifests.filter(({ hook }) => hook?.isTask !== true);
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
-  const main = digest(others.map((each) => digestManifest(each, digest)).join());
+  const main = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
   return { main, all: shortDigest({ digest }, main + tasks.map(textOf).join()) };
-});
+}
 
-const digestManifest = memoize((manifest: Manifest, digest: Digest) => digest(textOf(manifest)));
+function digestManifest(manifest: Manifest, digest: Digest): string {
+  return digest(textOf(manifest));
+}
 
 function textOf(manifest: Manifest): string {
   return manifest.digest ?? canonicalText(manifest.body);

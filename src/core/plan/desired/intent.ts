@@ -1,6 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
-import { memoize } from "../../base/memoize.ts";
+import type { Memos } from "../../base/memoize.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../object/json.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
@@ -34,26 +34,32 @@ export interface Stamp {
   readonly rules: StackRules;
   readonly revision: string;
   readonly digest: Digest;
+  readonly memos: Memos;
 }
 
 /** The intent of a manifest at a commit, nothing of it released: its body with our labels and the revision annotation. */
-export function buildIntent(manifest: Manifest, stamp: Stamp): Intent {
-  return stampIntent(manifest, stamp.rules, stamp.revision, stamp.digest);
+export function buildIntent(manifest: Manifest, { rules, revision, digest, memos }: Stamp): Intent {
+  const hashes = memos.call(hashBody, manifest.body, manifest.digest, rules, digest);
+  return memos.call(stampIntent, manifest, rules, revision, hashes);
 }
 
-const stampIntent = memoize(
-  (manifest: Manifest, rules: StackRules, revision: string, digest: Digest): Intent => {
-    const body = stampBody(labelBody(manifest.body, rules), revision, manifest.digest);
-    const hash = hashBody(manifest.body, rules, digest);
-    // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
-    const createdHash = manifest.digest === undefined ? hash : digest(manifest.digest);
-    return { body, created: body, expected: body, hash, createdHash, revision };
-  },
-);
+type Hashes = Pick<Intent, "hash" | "createdHash">;
 
-const hashBody = memoize((body: JsonObject, rules: StackRules, digest: Digest) =>
-  digest(canonicalText(labelBody(body, rules))),
-);
+function hashBody(
+  body: JsonObject,
+  rendered: Manifest["digest"],
+  rules: StackRules,
+  digest: Digest,
+): Hashes {
+  const hash = digest(canonicalText(labelBody(body, rules)));
+  // Generated values differ after a restart, and this hash is stored where no secret may be guessed from it.
+  return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
+}
+
+function stampIntent(of: Manifest, rules: StackRules, revision: string, hashes: Hashes): Intent {
+  const body = stampBody(labelBody(of.body, rules), revision, of.digest);
+  return { body, created: body, expected: body, ...hashes, revision };
+}
 
 /** A body with the labels by which an object is ours. */
 export function labelBody(body: JsonObject, rules: StackRules): JsonObject {

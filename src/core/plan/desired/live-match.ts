@@ -1,5 +1,4 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { memoize } from "../../base/memoize.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -51,13 +50,10 @@ export function carriesWanted({
 }
 
 /** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
-export function isSettledByOthers(item: ObjectCase | undefined): boolean {
-  if (item?.live === undefined || !isLeftAlone(item)) return false;
-  return carriesExpected(item.live, item.wanted.expected);
+export function isSettledByOthers(item: ObjectCase): boolean {
+  if (item.live === undefined || !isLeftAlone(item)) return false;
+  return carriesManifest(item.live, item.wanted.expected);
 }
-
-/** Every edge to an object asks again. */
-const carriesExpected = memoize(carriesManifest);
 
 /** Nothing of it is written, whatever Git wants. */
 export function isLeftAlone({ mode, skipping }: ObjectCase): boolean {

@@ -204,7 +204,7 @@ interface Intents extends Pick<ObjectCase, "wanted" | "released" | "lints" | "ha
 
 function buildIntents(
   object: Pick<ObjectCase, "manifest" | "live"> & { readonly applied: AppliedManifest | undefined },
-  { rules, desired: { revision }, digest }: Look,
+  { rules, desired: { revision }, digest, memos }: Look,
   grounds: ReleaseGrounds,
 ): Intents {
   const { manifest, applied, live } = object;
@@ -214,7 +214,7 @@ function buildIntents(
   const released = findReleased(subject, grounds);
   const { intent, lints, hasOwnedReleases } = releaseIntent(
     manifest,
-    { rules, revision, digest },
+    { rules, revision, digest, memos },
     { live, released },
   );
   const current = { wanted: withFillers(intent, fillers), released, lints, hasOwnedReleases };
@@ -223,7 +223,7 @@ function buildIntents(
   const filled = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
   const last = releaseIntent(
     applied.manifest,
-    { rules, revision: applied.revision, digest },
+    { rules, revision: applied.revision, digest, memos },
     { live, released: { ...released, paths: [...released.paths, ...filled] } },
   );
   return {

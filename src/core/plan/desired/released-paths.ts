@@ -1,11 +1,10 @@
-import { memoize, memoizeScan } from "../../base/memoize.ts";
 import type { Lint, Manifest } from "../../manifest/manifest.ts";
 import { canonicalText, type JsonObject } from "../../object/json.ts";
 import { isEmptySet } from "../../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../ownership/fields/merge-shape.ts";
 import { valueIn } from "../../ownership/fields/resolution.ts";
-import { indexAutoscalers, isAutoscaler } from "../../released/autoscalers.ts";
+import { indexAutoscalers } from "../../released/autoscalers.ts";
 import { describeRelease } from "../../released/lints.ts";
 import { withLiveValues, withoutCopiedValues } from "../../released/live-values.ts";
 import { findOwnedReleases } from "../../released/released-path.ts";
@@ -79,7 +78,7 @@ export function findReleaseGrounds({
   readonly desired: Pick<Desired, "manifests">;
   readonly rules: StackRules;
 }): ReleaseGrounds {
-  const inGit = autoscalerScanOf(rules)(desired.manifests);
+  const inGit = desired.manifests.map(({ body }) => body);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
     unlisted: autoscalers.unlisted,
@@ -89,10 +88,3 @@ export function findReleaseGrounds({
     nowMs,
   };
 }
-
-/** Live autoscalers change far more often than Git. */
-const autoscalerScanOf = memoize((rules: StackRules) =>
-  memoizeScan((manifests: readonly Manifest[]) =>
-    manifests.filter(({ id }) => isAutoscaler(id, rules.autoscalers)).map(({ body }) => body),
-  ),
-);

@@ -1,6 +1,5 @@
 import { dequal } from "dequal";
 import type { Digest } from "../../base/digest.ts";
-import { memoize } from "../../base/memoize.ts";
 import { isCertainlyAdded } from "../../drift/additions.ts";
 import type { DriftInput, FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
@@ -189,14 +188,14 @@ type Judgement =
   | { readonly kind: "refused"; readonly refusal: WriteRefusal };
 
 /** The digest of the values that our Apply entry owns in a live object; empty when we own nothing. */
-export function ownedDigest(live: JsonObject, look: Pick<Look, "digest" | "rules">): string {
-  return digestOwned(live, look.rules.manager, look.digest);
+export function ownedDigest(live: JsonObject, { memos, rules, digest }: Look): string {
+  return memos.call(digestOwned, live, rules.manager, digest);
 }
 
-const digestOwned = memoize((live: JsonObject, manager: string, digest: Digest): string => {
+function digestOwned(live: JsonObject, manager: string, digest: Digest): string {
   const own = ownEntryOf(live, manager);
   return own === undefined ? "" : digest(ownedText(live, own));
-});
+}
 
 interface Base {
   readonly item: ObjectCase;

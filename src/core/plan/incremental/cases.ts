@@ -3,6 +3,7 @@ import { invariant } from "../../base/invariant.ts";
 import { haveSameItems, memoizeScan } from "../../base/memoize.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import { type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { isAutoscaler } from "../../released/autoscalers.ts";
 import type { ReleaseGrounds } from "../../released/releases.ts";
 import type { World } from "../context/world.ts";
 import { describeRollout, findGatedEdges } from "../desired/hook-rollout.ts";
@@ -20,6 +21,13 @@ export class CaseTable {
   readonly #entries: Entries;
   readonly #readers = new Readers<Entry>();
   readonly #dirty = new Set<Entry>();
+  readonly #findHooks = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ hook }) => hook !== undefined),
+  );
+  /** Live autoscalers change far more often than Git. */
+  readonly #findAutoscalers = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ id }) => isAutoscaler(id, this.#world.look.rules.autoscalers)),
+  );
   #autoscalers: Look["autoscalers"] = { live: [], unlisted: new Map() };
   #grounds: ReleaseGrounds | undefined;
   #desired: Desired | undefined;
@@ -52,7 +60,7 @@ export class CaseTable {
   *update(look: Look): Generator<void, readonly Input[]> {
     this.#updateGrounds(look);
     if (look.desired !== this.#desired) {
-      this.#hooks = findHooks(look.desired.manifests).flatMap(
+      this.#hooks = this.#findHooks(look.desired.manifests).flatMap(
         ({ id }) => this.#entries.get(objectKey(id)) ?? [],
       );
     }
@@ -98,7 +106,8 @@ export class CaseTable {
     if (isSameRest && look.desired === this.#desired && haveSameItems(live, knownLive)) return;
     const before = this.#grounds?.autoscalers ?? new Map<ObjectKey, unknown>();
     this.#autoscalers = { ...rest, live: [...live], unlisted: new Map(rest.unlisted) };
-    this.#grounds = findReleaseGrounds({ ...look, autoscalers: this.#autoscalers });
+    const desired = { manifests: this.#findAutoscalers(look.desired.manifests) };
+    this.#grounds = findReleaseGrounds({ ...look, desired, autoscalers: this.#autoscalers });
     const affected = isSameRest
       ? findDifferentKeys(before, this.#grounds.autoscalers).flatMap(
           (key) => this.#entries.get(key) ?? [],
@@ -130,10 +139,6 @@ export class CaseTable {
     return [...changed, ...dependents, ALL_EDGES];
   }
 }
-
-const findHooks = memoizeScan((manifests: readonly Manifest[]) =>
-  manifests.filter(({ hook }) => hook !== undefined),
-);
 
 /** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
 export function isSameCase(a: ObjectCase | undefined, b: ObjectCase): boolean {

@@ -150,8 +150,9 @@ export class TrackedLook {
 }
 
 /** Every object reads these, so logging them would say nothing. Time has timers, and a new revision is compared by object. */
-function commonFields({ nowMs, desired, rules, digest, isSuspended = false }: Look): Partial<Look> {
-  return { nowMs, desired, rules, digest, isSuspended };
+function commonFields(look: Look): Partial<Look> {
+  const { nowMs, desired, rules, digest, memos, isSuspended = false } = look;
+  return { nowMs, desired, rules, digest, memos, isSuspended };
 }
 
 function settingsOf(look: Look): readonly unknown[] {

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
-import { memoize } from "../../base/memoize.ts";
+import { type Memos, memoize } from "../../base/memoize.ts";
 import type { Mode } from "../../base/mode.ts";
 import type { AutoscalerEntry, RecreateEntry } from "../../catalogue/schema/integration.ts";
 import type { Transferred } from "../../drift/attribution.ts";
@@ -112,6 +112,8 @@ export interface Look {
   readonly nowMs: number;
   readonly rules: StackRules;
   readonly digest: Digest;
+  /** Results of pure functions, kept from pass to pass. */
+  readonly memos: Memos;
   readonly desired: Desired;
   /** From the state ConfigMap: the recorded hook runs, and the value of the retry annotation. */
   readonly hooks?: { readonly state: string; readonly retry: string | undefined };
@@ -317,17 +319,17 @@ export function isOfSibling(object: JsonObject, { applySetId, earlierSets }: Sib
 /** An object's rollout status, with the configured health rule of its kind. */
 export function findReadingWithRule(
   key: ObjectKey,
-  { readings, rules }: Look,
+  { readings, rules, memos }: Look,
 ): RolloutReading | undefined {
   const reading = readings.get(key);
   if (reading === undefined || rules.health.size === 0) return reading;
   const rule = rules.health.get(kindKey(idOf(reading.object)));
-  return rule === undefined ? reading : withRule(reading, rule);
+  return rule === undefined ? reading : memos.call(withRule, reading, rule);
 }
 
-const withRule = memoize(
-  (reading: RolloutReading, rule: HealthRule): RolloutReading => ({ ...reading, rule }),
-);
+function withRule(reading: RolloutReading, rule: HealthRule): RolloutReading {
+  return { ...reading, rule };
+}
 
 /** A repeated preflight counts as news even with the same outcome, because a refusal extends the backoff. */
 export function isSameMemory(a: ObjectMemory | undefined, b: ObjectMemory): boolean {

@@ -1,6 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
-import { memoize } from "../../base/memoize.ts";
+import { once } from "../../base/memoize.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
   annotationOf,
@@ -83,18 +83,10 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
   };
 }
 
-function once<Value>(find: () => Value): () => Value {
-  let found: { readonly value: Value } | undefined;
-  return () => {
-    found ??= { value: find() };
-    return found.value;
-  };
-}
-
 function findOrphans(world: World): readonly Orphan[] {
   const members = [...world.select(selectOrphan)];
   if (members.length === 0) return [];
-  const wanted = toSet(world.select(selectWantedUid));
+  const wanted = world.look.memos.call(toSet, world.select(selectWantedUid));
   return members.flatMap(([key, object]) => {
     // The same object, served by another group as well.
     if (wanted.has(uidOf(object))) return [];
@@ -110,7 +102,9 @@ function selectWantedUid(key: ObjectKey, { cases }: World): string | undefined {
   return live && uidOf(live);
 }
 
-const toSet = memoize((uids: ReadonlyMap<ObjectKey, string>) => new Set(uids.values()));
+function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
+  return new Set(uids.values());
+}
 
 /** Where something is not known. */
 function findStop({ look }: World): string | undefined {

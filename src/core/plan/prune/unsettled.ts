@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { memoize } from "../../base/memoize.ts";
+import { once } from "../../base/memoize.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
@@ -36,16 +36,12 @@ export function findUnsettled(
     .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
   const moving = running.find((plan) => !isAtRest(plan, world));
   const changed = running.filter((plan) => isOnlyUnready(plan, world) && mayBeBehind(plan, world));
-  let unread: readonly ObjectPlan[] | undefined;
+  const unread = once(() => findUnread(running, world));
   return (orphan) => {
     // Not `find`: all resources ask their queries in one round.
-    let holders: readonly ObjectPlan[] =
+    const holders =
       moving === undefined ? changed.filter((plan) => mayUseOrphan(plan, orphan, world)) : [moving];
-    if (holders.length === 0) {
-      unread ??= findUnread(running, world);
-      holders = unread;
-    }
-    const [holder] = holders;
+    const holder = holders[0] ?? unread()[0];
     return (
       holder &&
       `waits for ${objectKey(holder.ref.id)}, which may use it until its rollout completes`
@@ -137,8 +133,9 @@ const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
  */
 function mayUseOrphan(resource: ObjectPlan, orphan: JsonObject, world: World): boolean {
   const id = idOf(orphan);
-  const reading = world.look.readings.get(objectKey(resource.ref.id));
-  if (reading === undefined || namesIn(reading.object).has(id.name)) return true;
+  const { readings, memos } = world.look;
+  const reading = readings.get(objectKey(resource.ref.id));
+  if (reading === undefined || memos.call(namesIn, reading.object).has(id.name)) return true;
   if (UNUSED_BY_PODS.has(kindKey(id))) return namedEarlier(resource, orphan, world);
   return (
     !isObserved(reading) || namedEarlier(resource, orphan, world) || mayPodsUse(resource, id, world)
@@ -151,16 +148,16 @@ function namedEarlier({ ref }: ObjectPlan, orphan: JsonObject, world: World): bo
   if (commit === undefined) return false;
   const earlier = findEarlier(ref, commit, world);
   if (earlier === undefined || earlier === "unreachable") return true;
-  return earlier !== "lost" && namesIn(earlier.body).has(idOf(orphan).name);
+  return earlier !== "lost" && world.look.memos.call(namesIn, earlier.body).has(idOf(orphan).name);
 }
 
 /** Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. */
-const namesIn = memoize((body: JsonObject): ReadonlySet<string> => {
+function namesIn(body: JsonObject): ReadonlySet<string> {
   const texts = [...textsIn(body["spec"]), annotationOf(body, CONTROL_KEYS.after) ?? ""];
   return new Set(
     texts.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
   );
-});
+}
 
 function textsIn(value: Json | undefined): readonly string[] {
   if (typeof value === "string") return [value];
@@ -169,14 +166,15 @@ function textsIn(value: Json | undefined): readonly string[] {
 
 function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World): boolean {
   const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
-  const lists = namespaces.map((key) => {
-    const listed = world.look.pods?.get(key);
-    if (listed === undefined) ask(world, { ask: "pods", ref, key });
+  const lists = namespaces.map((namespace) => {
+    const listed = world.look.pods?.get(namespace);
+    if (listed === undefined) ask(world, { ask: "pods", ref, key: namespace });
     return listed ?? "unreadable";
   });
   if (lists.length === 0 || !lists.every((each) => each !== "unreadable")) return true;
   const pods = lists.flat().filter((pod) => !isFinished(pod));
-  if (pods.some((pod) => referencesOf(pod).has(objectKey(orphan)))) return true;
+  const key = objectKey(orphan);
+  if (pods.some((pod) => world.look.memos.call(referencesOf, pod).has(key))) return true;
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
     return !USED_BY_PODS.has(kindKey(orphan));
@@ -185,14 +183,13 @@ function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World
   return version.running.length > 0;
 }
 
-const referencesOf = memoize(
-  (pod: JsonObject): ReadonlySet<string> =>
-    new Set(
-      findPodReferences(objectAt(pod, "spec") ?? {}).map((each) =>
-        objectKey({ ...each, namespace: each.isNamespaced ? idOf(pod).namespace : "" }),
-      ),
+function referencesOf(pod: JsonObject): ReadonlySet<string> {
+  return new Set(
+    findPodReferences(objectAt(pod, "spec") ?? {}).map((each) =>
+      objectKey({ ...each, namespace: each.isNamespaced ? idOf(pod).namespace : "" }),
     ),
-);
+  );
+}
 
 /** Not every operator sets owner references, but pods are named or labelled after their resource. */
 function mayBelongTo(pod: JsonObject, resource: ObjectId, { cases }: World): boolean {

@@ -1,3 +1,4 @@
+import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { decideMarks, type MarkDecision, type Source } from "../../restart/decision.ts";
@@ -32,19 +33,21 @@ import { findSource, type SeenSource } from "./sources.ts";
  */
 export function markCase(item: ObjectCase, world: World): ObjectCase {
   const { manifest, live } = item;
-  const { associations, manager, renamedFrom, restarts } = world.look.rules;
+  const { memos, rules } = world.look;
+  const { associations, manager, renamedFrom, restarts } = rules;
   const podTemplate = templateOf(manifest.id, restarts);
-  const hasSources =
-    podTemplate !== undefined || sourceFieldsOf(manifest.id, associations).length > 0;
+  const catalogue = memos.call(resolveCatalogue, associations);
+  const hasSources = podTemplate !== undefined || sourceFieldsOf(manifest.id, catalogue).length > 0;
   if (!hasSources || item.mode.mode === "off") return item;
   const template = podTemplate ?? [];
   const present = live && readMarks(live, { names: [manager, ...renamedFrom], template });
   const user = { item, mark: present };
-  const ofPods = podTemplate === undefined ? [] : findSources(manifest.body, podTemplate, restarts);
+  const ofPods =
+    podTemplate === undefined ? [] : memos.call(findSources, manifest.body, podTemplate, restarts);
   const seen = ofPods.map((used) => findSource(used, user, world));
-  const labelOnly = findOperatorSources(manifest, associations).map(
-    (used) => findSource(used, user, world).now,
-  );
+  const labelOnly = memos
+    .call(findOperatorSources, manifest, associations)
+    .map((used) => findSource(used, user, world).now);
   if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
     return item;
   }

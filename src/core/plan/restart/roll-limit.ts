@@ -87,8 +87,8 @@ function phaseOfGiven(key: ObjectKey, world: World): Phase | undefined {
 function sharesSource(other: ObjectCase, item: ObjectCase, { look }: World): boolean {
   const template = templateOf(other.manifest.id, look.rules.restarts) ?? [];
   const { namespace } = other.manifest.id;
-  const used = findSources(other.manifest.body, template, look.rules.restarts).map(
-    (source): ObjectKey => objectKey(sourceId(source, namespace)),
-  );
+  const used = look.memos
+    .call(findSources, other.manifest.body, template, look.rules.restarts)
+    .map((source): ObjectKey => objectKey(sourceId(source, namespace)));
   return used.some((key) => item.restart.changed.includes(key));
 }

@@ -1,4 +1,3 @@
-import { memoize } from "../../base/memoize.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import type { Source, SourceState } from "../../restart/decision.ts";
@@ -27,13 +26,12 @@ interface User {
   readonly mark: RestartMarks | undefined;
 }
 
-const slotOnce = memoize(slotOf);
-
 /** What is known of one source; asks for what has to be known. */
 export function findSource(used: UsedSource, user: User, world: World): SeenSource {
   const { kind, name, isOptional } = used;
   const id = sourceId(used, user.item.manifest.id.namespace);
-  const source = { kind, name, isOptional, slot: slotOnce(used, world.look.digest) };
+  const { memos, digest } = world.look;
+  const source = { kind, name, isOptional, slot: memos.call(slotOf, used, digest) };
   const now = { ...source, state: findState(used, id, user, world) };
   const step = world.decided.get(objectKey(id))?.step;
   if (step === undefined || isBeside(step)) return { now, foreseen: undefined, isOpen: false };
@@ -125,7 +123,7 @@ function watches(object: JsonObject, item: ObjectCase, { look }: World): boolean
 function isWorthAsking(used: UsedSource, { item, mark: marks }: User, world: World): boolean {
   if (item.mode.mode !== "enforce") return false;
   if (used.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
-  const mark = marks?.bySlot.get(slotOnce(used, world.look.digest));
+  const mark = marks?.bySlot.get(world.look.memos.call(slotOf, used, world.look.digest));
   if (mark === undefined) return used.isOptional;
   return mark.baseline !== NOT_WATCHED && mark.baseline !== ABSENT;
 }

@@ -1,5 +1,4 @@
 import { escapePathComponent } from "fast-json-patch";
-import { memoize } from "../../base/memoize.ts";
 import type { Lint } from "../../manifest/manifest.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey } from "../../object/object-id.ts";
@@ -38,17 +37,18 @@ type Matches = readonly (boolean | undefined)[];
  * written otherwise. Nothing is said while an object or a kind of the stack could not be seen.
  */
 export function findIdleRules(world: World): readonly Lint[] {
-  const { rules, desired, nowMs, unlistable, unparsed } = world.look;
-  const written = listRules(rules);
+  const { rules, desired, nowMs, unlistable, unparsed, memos } = world.look;
+  const written = memos.call(listRules, rules);
   if (written.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
   if (desired.manifests.length === 0 || world.select(selectUncertain).size > 0) return [];
-  return lintRules(world.select(selectMatches), written)
+  return memos
+    .call(lintRules, world.select(selectMatches), written)
     .filter((_, index) => nowMs < (written[index]?.untilMs ?? Infinity))
     .flat();
 }
 
-const listRules = memoize((rules: StackRules): readonly Rule[] =>
-  [
+function listRules(rules: StackRules): readonly Rule[] {
+  return [
     ...rules.ignore.map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
       rule.paths.map((path) => ({
@@ -58,8 +58,8 @@ const listRules = memoize((rules: StackRules): readonly Rule[] =>
         where: nameAllowRule(rule),
       })),
     ),
-  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment))),
-);
+  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment)));
+}
 
 function selectUncertain(key: ObjectKey, { cases, look }: World): true | undefined {
   const kind = look.sightings.get(key)?.kind;
@@ -69,7 +69,7 @@ function selectUncertain(key: ObjectKey, { cases, look }: World): true | undefin
 function selectMatches(key: ObjectKey, { cases, look }: World): Matches | undefined {
   const item = cases.get(key);
   if (item === undefined) return undefined;
-  const matches = listRules(look.rules).map((rule) => {
+  const matches = look.memos.call(listRules, look.rules).map((rule) => {
     if (!isFor(rule, item.manifest.id)) return undefined;
     const wanted = rule.path.split("/").slice(1);
     return hasPlace(item.manifest.body, wanted) || hasPlace(item.live ?? null, wanted);
@@ -77,8 +77,11 @@ function selectMatches(key: ObjectKey, { cases, look }: World): Matches | undefi
   return matches.some((each) => each !== undefined) ? matches : undefined;
 }
 
-const lintRules = memoize((objects: ReadonlyMap<ObjectKey, Matches>, rules: readonly Rule[]) =>
-  rules.map(({ where, path }, index): readonly Lint[] => {
+function lintRules(
+  objects: ReadonlyMap<ObjectKey, Matches>,
+  rules: readonly Rule[],
+): readonly (readonly Lint[])[] {
+  return rules.map(({ where, path }, index): readonly Lint[] => {
     const concerned = [...objects].filter(([, matches]) => matches[index] !== undefined);
     const first = concerned[0]?.[0];
     if (first === undefined) {
@@ -87,8 +90,8 @@ const lintRules = memoize((objects: ReadonlyMap<ObjectKey, Matches>, rules: read
     if (concerned.some(([, matches]) => matches[index] === true)) return [];
     const of = concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
     return [{ where, what: `has no effect now: neither Git nor the cluster has ${path} on ${of}` }];
-  }),
-);
+  });
+}
 
 function isFor({ kinds, names }: Rule, id: ObjectId): boolean {
   return (

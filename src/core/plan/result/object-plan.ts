@@ -106,7 +106,7 @@ function findLookAgain(
 function versionsOf(item: ObjectCase, { look }: World): VersionReading | undefined {
   const reading = look.readings.get(item.key);
   if (reading === undefined) return undefined;
-  return readVersions(reading, { paths: look.rules.versionPaths, trust: "status" });
+  return readVersions(reading, { paths: look.rules.versionPaths, trust: "status" }, look.memos);
 }
 
 /** What this look taught. */

@@ -96,7 +96,7 @@ function rangeGate(
     const verdict = waiting("RollingOut", "applied just now; not observed yet");
     return gateOfVerdict(edge, target, verdict, want);
   }
-  const versions = readVersions(target.reading, { paths, trust: edge.trust });
+  const versions = readVersions(target.reading, { paths, trust: edge.trust }, target.memos);
   const sentText = sentVersion(target, paths);
   const texts = sentText === undefined ? versions.all : [...versions.all, sentText];
   const outside = texts.filter((text) => isOutside(text, range));

@@ -1,3 +1,4 @@
+import type { Memos } from "../../base/memoize.ts";
 import { versionRuleOf } from "../../graph/declared-version.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { idOf, isTerminating } from "../../object/live-object.ts";
@@ -63,7 +64,7 @@ export function assessReady(party: Party): Verdict {
   if (party.isDrifted) {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
-  return withRecreation(party, assessHealth(party.reading));
+  return withRecreation(party, party.memos.call(assessHealth, party.reading));
 }
 
 /**
@@ -75,11 +76,11 @@ export function assessReady(party: Party): Verdict {
 export function assessRolledOut(party: Party, options: VersionOptions): Verdict {
   const ready = assessReady(party);
   if (ready.kind !== "ok" || party.reading === undefined) return ready;
-  return withRecreation(party, assessVersions(party.reading, options));
+  return withRecreation(party, assessVersions(party.reading, options, party.memos));
 }
 
-function assessVersions(reading: RolloutReading, options: VersionOptions): Verdict {
-  const versions = readVersions(reading, options);
+function assessVersions(reading: RolloutReading, options: VersionOptions, memos: Memos): Verdict {
+  const versions = readVersions(reading, options, memos);
   const { declared } = versions;
   if (declared === undefined) return OK;
   const others = versions.running.filter((text) => !isSameVersion(text, declared));

@@ -133,10 +133,9 @@ function checkRise(upward: Upward): GateFinding {
 /** A status of an older generation says what ran then: meanwhile somebody may have taken the target back and forth. */
 function observedGate({ end, written, paths }: Upward): GateFinding {
   const { edge, party } = end;
-  const { reading } = party;
-  if (reading === undefined || !readVersions(reading, { paths, trust: edge.trust }).isOutdated) {
-    return OPEN;
-  }
+  const { reading, memos } = party;
+  const options = { paths, trust: edge.trust };
+  if (reading === undefined || !readVersions(reading, options, memos).isOutdated) return OPEN;
   return shutGate(edge, party, {
     reason: "NotObserved",
     want: written.text,
@@ -158,7 +157,8 @@ function unknownFloorGate({ end, written, paths }: Upward, detail: string): Gate
 function behindGate({ end, written, paths }: Upward, floor: Version): GateFinding {
   const { edge, party } = end;
   const want = written.text;
-  const versions = party.reading && readVersions(party.reading, { paths, trust: edge.trust });
+  const versions =
+    party.reading && readVersions(party.reading, { paths, trust: edge.trust }, party.memos);
   const isStatusOnly =
     versions?.statusBehindPods === true &&
     !versions.seesPods &&

@@ -1,7 +1,6 @@
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import type { Party } from "../party.ts";
-import type { RolloutReading } from "../reading.ts";
 import { readVersions, type VersionOptions, type VersionReading } from "../versions/running.ts";
 import {
   highestOf,
@@ -26,7 +25,7 @@ export type Bound =
 export function floorOf(party: Party, options: VersionOptions): Bound {
   if (party.sighting === "unreadable") return { kind: "unknown", detail: "it could not be read" };
   if (party.reading === undefined) return { kind: "lowest" };
-  const versions = readVersions(party.reading, options);
+  const versions = readVersions(party.reading, options, party.memos);
   return silenceOf(versions) ?? boundOf(textsOf(party, options), lowestOf);
 }
 
@@ -38,10 +37,10 @@ export function ceilOf(party: Party, options: VersionOptions): Bound {
       ? boundOf(textsOf(party, options), highestOf)
       : { kind: "lowest" };
   }
-  const versions = readVersions(party.reading, options);
+  const versions = readVersions(party.reading, options, party.memos);
   const isComplete = versions.seesPods || versions.nothingRuns;
   if (versions.declared !== undefined && !isComplete) {
-    if (party.change === "sent" || !isSettled(party.reading, versions)) return { kind: "highest" };
+    if (party.change === "sent" || !isSettled(party, versions)) return { kind: "highest" };
   }
   return silenceOf(versions) ?? boundOf(textsOf(party, options), highestOf);
 }
@@ -56,7 +55,7 @@ export function knownVersions(party: Party, options: VersionOptions): readonly V
  * pods cannot be seen only the spec is sure.
  */
 export function surelyHighest(party: Party, options: VersionOptions): Version | undefined {
-  const versions = party.reading && readVersions(party.reading, options);
+  const versions = party.reading && readVersions(party.reading, options, party.memos);
   const isOfStatus = versions?.declared !== undefined && !versions.seesPods;
   const texts = isOfStatus
     ? [versions.declared, sentVersion(party, options.paths)]
@@ -66,17 +65,19 @@ export function surelyHighest(party: Party, options: VersionOptions): Version | 
 
 /** Running and live spec; and what was sent after the reading was made. */
 function textsOf(party: Party, options: VersionOptions): readonly string[] {
-  const seen = party.reading === undefined ? [] : readVersions(party.reading, options).all;
+  const seen =
+    party.reading === undefined ? [] : readVersions(party.reading, options, party.memos).all;
   const sentText = sentVersion(party, options.paths);
   return sentText === undefined ? seen : [...seen, sentText];
 }
 
 /** Where only a lowest version is reported, the highest is known only once nothing moves any more. */
-function isSettled(reading: RolloutReading, { declared = "", running }: VersionReading): boolean {
+function isSettled({ reading, memos }: Party, { declared = "", running }: VersionReading): boolean {
   return (
     running.length > 0 &&
     running.every((text) => isSameVersion(text, declared)) &&
-    assessHealth(reading).kind === "ok"
+    reading !== undefined &&
+    memos.call(assessHealth, reading).kind === "ok"
   );
 }
 

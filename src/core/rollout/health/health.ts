@@ -1,4 +1,3 @@
-import { memoize } from "../../base/memoize.ts";
 import { pathText } from "../../base/text.ts";
 import { describeCause, describeFields } from "../../expression/description.ts";
 import {
@@ -33,14 +32,9 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules that ours tighten
  */
 export function assessHealth(reading: RolloutReading): Verdict {
-  return judgeOnce(reading);
-}
-
-/** Every edge to an object asks again, and waves make many edges. */
-const judgeOnce = memoize((reading: RolloutReading): Verdict => {
   const generic = assessGeneric(reading);
   return generic.kind === "ok" ? withCause(reading, assessKind(reading)) : generic;
-});
+}
 
 function assessGeneric(reading: RolloutReading): Verdict {
   const { object } = reading;

@@ -1,4 +1,4 @@
-import { memoize } from "../../base/memoize.ts";
+import type { Memos } from "../../base/memoize.ts";
 import { fieldAt } from "../../expression/expression.ts";
 import {
   declaredVersion,
@@ -51,16 +51,20 @@ export interface VersionReading {
 }
 
 /** Reads the declared version and those that really run, both from the same place. */
-export function readVersions(reading: RolloutReading, options: VersionOptions): VersionReading {
-  return readOnce(reading, options.paths, options.trust);
+export function readVersions(
+  reading: RolloutReading,
+  options: VersionOptions,
+  memos?: Memos,
+): VersionReading {
+  const { paths, trust } = options;
+  return memos?.call(read, reading, paths, trust) ?? read(reading, paths, trust);
 }
 
-/** Every edge to an object asks again. */
-const readOnce = memoize((reading: RolloutReading, paths: VersionPaths, trust: Edge["trust"]) =>
-  workloadFamilyOf(reading.object) === undefined
+function read(reading: RolloutReading, paths: VersionPaths, trust: Edge["trust"]): VersionReading {
+  return workloadFamilyOf(reading.object) === undefined
     ? readFromStatus(reading, { paths, trust })
-    : readFromPods(reading, { paths, trust }),
-);
+    : readFromPods(reading, { paths, trust });
+}
 
 function readFromPods(reading: RolloutReading, options: VersionOptions): VersionReading {
   const { object } = reading;

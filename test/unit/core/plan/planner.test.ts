@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { Memos } from "../../../../src/core/base/memoize.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../../src/core/object/object-id.ts";
 import type { Sighting } from "../../../../src/core/object/sighting.ts";
@@ -126,7 +127,7 @@ function edited(): JsonObject {
 
 /** The digest is a function, which cannot be cloned. */
 function cloned({ digest, ...look }: Look): Look {
-  return { ...structuredClone(look), digest };
+  return { ...structuredClone(look), digest, memos: new Memos() };
 }
 
 /** Notes which objects the planner looks up. */

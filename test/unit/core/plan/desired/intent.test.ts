@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { Memos } from "../../../../../src/core/base/memoize.ts";
 import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { digest, rulesOf } from "../../../../support/plan/look-builder.ts";
 
-const stamp = { rules: rulesOf(), revision: "c0ffee", digest };
+const stamp = { rules: rulesOf(), revision: "c0ffee", digest, memos: new Memos() };
 
 function hashAt(written: Parameters<typeof manifest>[1], more: Partial<typeof stamp> = {}): string {
   return buildIntent(manifest("ConfigMap/shop/a", written), { ...stamp, ...more }).hash;

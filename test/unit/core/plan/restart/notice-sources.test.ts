@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { Memos } from "../../../../../src/core/base/memoize.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import type { ObjectKey } from "../../../../../src/core/object/object-id.ts";
 import { buildIntent } from "../../../../../src/core/plan/desired/intent.ts";
@@ -89,7 +90,12 @@ function carrying(content: string): JsonObject {
     bySlot: new Map([[slot, { baseline: `k.${content}`, content: undefined }]]),
     uids: new Set<string>(),
   };
-  const { body } = buildIntent(WEB, { rules: rulesOf(), revision: NEW, digest });
+  const { body } = buildIntent(WEB, {
+    rules: rulesOf(),
+    revision: NEW,
+    digest,
+    memos: new Memos(),
+  });
   return applyObject(undefined, placeMarks(body, marks, ["spec", "template"]), "lockstep");
 }
 
