@@ -33,6 +33,17 @@ const EMBEDDED_PARTS: Readonly<Record<string, readonly string[]>> = {
 /** What the core may take from npm: pure libraries that neither read nor write anything. */
 const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-patch", "diff"];
 
+/** The memos that remain at module level. Give a new one an owner instead of adding it here. */
+const MODULE_MEMOS = [
+  "agent/runtime/setup.ts: describeStacks",
+  "core/documents/status-predicates.ts: withoutReady",
+  "core/inventory/membership.ts: ownsLabel",
+  "core/messages/objects.ts: findKinds",
+  "core/ownership/fields/manager-entry.ts: readManagerEntries",
+  "core/ownership/fields/path.ts: parseOtherOnce",
+  "core/plan/model/look.ts: keysOf",
+];
+
 const ROOT = join(import.meta.dirname, "../..");
 const SRC = join(ROOT, "src");
 const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
@@ -122,6 +133,20 @@ test("the core never reads the clock", () => {
     (file) => layerOf(file) === "core" && /\bDate(\(\)|\.now)/.test(readFileSync(file, "utf8")),
   );
   expect(reading.map((file) => relative(SRC, file))).toEqual([]);
+});
+
+test("no module outside the embedded cluster keeps a memo at module level", () => {
+  const found = files
+    .filter((file) => layerOf(file) !== "embedded")
+    .flatMap((file) =>
+      readFileSync(file, "utf8")
+        // The formatter indents everything but the first line and the closing brackets of a top-level statement.
+        .split(/^(?=[a-z])/m)
+        .filter((statement) => /\b(memoize\w*|new Memos)[(<]/.test(statement))
+        .flatMap((statement) => /^(?:export )?(?:const|let) (\w+)/.exec(statement)?.[1] ?? [])
+        .map((name) => `${relative(SRC, file)}: ${name}`),
+    );
+  expect(found.toSorted()).toEqual(MODULE_MEMOS);
 });
 
 test("the embedded cluster takes from the core nothing that decides", () => {
