@@ -276,6 +276,7 @@ async function openWholeStack(to: StackToOpen): Promise<OpenedStack> {
     },
     version,
     sha256,
+    memos: registry.memos,
     clusterAs,
     openRenderers: (each) =>
       openRenderers(each, surroundingsOf(config, each, configFolder), process.env),

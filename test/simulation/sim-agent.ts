@@ -5,6 +5,7 @@ import { makeSetup, type StackPorts } from "../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../src/agent/siblings/registry.ts";
 import type { CheckOut } from "../../src/agent/source/checkout.ts";
 import { SourceError } from "../../src/core/base/errors.ts";
+import { Memos } from "../../src/core/base/memoize.ts";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import type { ClockPort } from "../../src/ports/clock-port.ts";
 import { FakeLedger } from "../support/agent/fake-ledger.ts";
@@ -83,6 +84,7 @@ export function startAgent(
     ports: portsOf({ port: process.port, source }, clock),
     openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
+    memos: new Memos(),
     sha256: (text) => hash("sha256", text, "base64url"),
     openSibling: () => source,
   });

@@ -35,13 +35,10 @@ const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-
 
 /** The memos that remain at module level. Give a new one an owner instead of adding it here. */
 const MODULE_MEMOS = [
-  "agent/runtime/setup.ts: describeStacks",
   "core/documents/status-predicates.ts: withoutReady",
-  "core/inventory/membership.ts: ownsLabel",
   "core/messages/objects.ts: findKinds",
   "core/ownership/fields/manager-entry.ts: readManagerEntries",
   "core/ownership/fields/path.ts: parseOtherOnce",
-  "core/plan/model/look.ts: keysOf",
 ];
 
 const ROOT = join(import.meta.dirname, "../..");

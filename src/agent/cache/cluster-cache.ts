@@ -2,9 +2,10 @@ import { isDeepStrictEqual } from "node:util";
 import { put, toggle } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
-import { haveSameItems } from "../../core/base/memoize.ts";
+import { haveSameItems, memoize } from "../../core/base/memoize.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
+import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
 import { isMember } from "../../core/inventory/membership.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
@@ -18,6 +19,7 @@ import {
   versionOf,
 } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
+import { mayRefer } from "../../core/plan/context/live-edges.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
 import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
@@ -94,10 +96,13 @@ export class ClusterCache {
   readonly #references: References;
   readonly #digestKeys: DigestKeys;
   readonly #related: RelatedObjects;
+  readonly #catalogue: Catalogue;
+  readonly #isMember = memoize(isMember);
   readonly #responses = new Responses();
   readonly #pods = new PodIndex();
   readonly #sightings = new Map<ObjectKey, Sighting>();
   readonly #readings = new Map<ObjectKey, RolloutReading>();
+  readonly #referring = new Set<ObjectKey>();
   readonly #gone = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, SeenHistory>();
   readonly #members = new Set<ObjectKey>();
@@ -122,11 +127,17 @@ export class ClusterCache {
     this.#references = new References(setup, this.watches);
     this.#related = new RelatedObjects(this.watches);
     this.#digestKeys = new DigestKeys(setup);
+    this.#catalogue = resolveCatalogue(setup.rules.associations);
   }
 
   /** `undefined` before the first observation. */
   get readings(): Look["readings"] | undefined {
     return this.#version === 0 ? undefined : this.#readings;
+  }
+
+  /** The readings that may refer to objects of other stacks. */
+  get referring(): ReadonlySet<ObjectKey> {
+    return this.#referring;
   }
 
   /** Members that are not in Git. */
@@ -259,7 +270,9 @@ export class ClusterCache {
       if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
       return (
         kind !== "synced" ||
-        [...objects].some(([key, object]) => isMember(object, rules) && !this.#hasCurrentName(key))
+        [...objects].some(
+          ([key, object]) => this.#isMember(object, rules) && !this.#hasCurrentName(key),
+        )
       );
     });
   }
@@ -408,7 +421,7 @@ export class ClusterCache {
   #findMember(key: ObjectKey, lists: readonly Following[]): JsonObject | undefined {
     if (this.kinds.gone.has(scopeOfKey(key).kind)) return undefined;
     const object = this.#responses.newest(key, lists);
-    return object !== undefined && isMember(object, this.#setup.rules) ? object : undefined;
+    return object !== undefined && this.#isMember(object, this.#setup.rules) ? object : undefined;
   }
 
   #refreshReading(key: ObjectKey): boolean {
@@ -416,6 +429,7 @@ export class ClusterCache {
     const object = sighting?.kind === "present" ? sighting.object : undefined;
     const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#related.track(key, object && this.relatedOf(key, object));
+    toggle(this.#referring, key, object !== undefined && mayRefer(object, this.#catalogue));
     if (object === undefined) return this.#readings.delete(key);
     const facts =
       this.#facts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;

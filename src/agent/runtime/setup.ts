@@ -1,6 +1,6 @@
 import { AccessPolicy, mayOverlap } from "../../core/access/policy.ts";
 import type { Digest } from "../../core/base/digest.ts";
-import { memoize } from "../../core/base/memoize.ts";
+import type { Memos } from "../../core/base/memoize.ts";
 import {
   type AgentConfig,
   compileAllowRule,
@@ -56,7 +56,7 @@ export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "ear
 }
 
 /** What does not change while a stack runs. */
-export interface StackSetup extends Omit<SetupOutside, "sha256" | "ports" | "clusterAs"> {
+export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
   readonly policy: AccessPolicy;
   /** The cluster with the identity and limits of any stack. */
@@ -91,6 +91,8 @@ interface SetupOutside {
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
+  /** Shared by the stacks of a process, each of which needs the ids of all the others. */
+  readonly memos: Memos;
   /** The repository of another stack of the config. @throws {SourceError} */
   readonly openSibling: (sibling: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
@@ -158,9 +160,9 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    siblings: describeStacks(config, outside.sha256).filter(
-      (other) => other.name !== stack.name && mayOverlap(stack, other.config),
-    ),
+    siblings: outside.memos
+      .call(describeStacks, config, outside.sha256)
+      .filter((other) => other.name !== stack.name && mayOverlap(stack, other.config)),
     stacks: config.stacks,
     readOnlySetupOf: (other) => makeReadOnlySetup(config, other, outside),
     openSibling: outside.openSibling,
@@ -229,19 +231,19 @@ function readOnlyPorts(
   };
 }
 
-/** Memoized, because each of hundreds of stacks needs the ids of all the others. */
-const describeStacks = memoize(
-  (config: AgentConfig, sha256: SetupOutside["sha256"]): readonly SiblingSetup[] => {
-    const { namespace } = config.agent;
-    function setOf(name: string): string {
-      return applySetId(parentId(name, namespace), sha256);
-    }
-    return config.stacks.map((stack) => ({
-      name: stack.name,
-      applySetId: setOf(stack.name),
-      earlierSets: new Set(stack.renamedFrom.map(setOf)),
-      config: stack,
-      parent: parentId(stack.name, namespace),
-    }));
-  },
-);
+function describeStacks(
+  config: AgentConfig,
+  sha256: SetupOutside["sha256"],
+): readonly SiblingSetup[] {
+  const { namespace } = config.agent;
+  function setOf(name: string): string {
+    return applySetId(parentId(name, namespace), sha256);
+  }
+  return config.stacks.map((stack) => ({
+    name: stack.name,
+    applySetId: setOf(stack.name),
+    earlierSets: new Set(stack.renamedFrom.map(setOf)),
+    config: stack,
+    parent: parentId(stack.name, namespace),
+  }));
+}

@@ -1,4 +1,5 @@
 import { put } from "../../core/base/collections.ts";
+import { Memos } from "../../core/base/memoize.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { Sibling } from "../../core/plan/model/look.ts";
 import { isAtRest } from "../../core/status/rest.ts";
@@ -15,7 +16,7 @@ import type { StateStore } from "../state/store.ts";
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack {
   readonly source: Pick<SourceTracker, "tip" | "active" | "fetch" | "fetches" | "activate">;
-  readonly cache: Pick<ClusterCache, "readings" | "version">;
+  readonly cache: Pick<ClusterCache, "readings" | "referring" | "version">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasEnded">;
   readonly state: Pick<StateStore, "allowsWrites">;
@@ -39,6 +40,8 @@ const POLL_MS = 50;
 
 /** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
 export class StackRegistry {
+  /** For what each stack derives from all the others. */
+  readonly memos = new Memos();
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, Waits>();
   /** By stack: the progress of each awaited stack at the last requeue. */

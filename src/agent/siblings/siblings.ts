@@ -17,6 +17,10 @@ import type { RegisteredStack, StackRegistry } from "./registry.ts";
 const NO_MANIFESTS: Sibling["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
+type Live = Pick<Sibling, "readings" | "referring" | "waiting">;
+
+const NOT_OBSERVED: Live = { readings: NONE, referring: undefined, waiting: NONE };
+
 /** One stack's knowledge of the other stacks in the configuration. */
 export class Siblings {
   readonly #setup: StackSetup;
@@ -59,26 +63,26 @@ export class Siblings {
       !hasGuessedKeys(checkout, orphans);
     // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
     const isVisible = maySee(this.#setup.config, config);
+    const { readings, referring, waiting } =
+      open === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, open);
     return {
       name,
       applySetId,
       earlierSets,
       associations: config.associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      keys: isKnown ? keysOf(checkout.desired.manifests) : undefined,
-      ...(open === undefined || !isVisible
-        ? { readings: NONE, waiting: NONE }
-        : this.#describeLive(name, open)),
+      keys: isKnown ? this.#registry.memos.call(keysOf, checkout.desired.manifests) : undefined,
+      readings,
+      referring,
+      waiting,
     };
   }
 
-  #describeLive(
-    name: string,
-    { cache, elector, state }: RegisteredStack,
-  ): Pick<Sibling, "readings" | "waiting"> {
+  #describeLive(name: string, { cache, elector, state }: RegisteredStack): Live {
     return {
       // A stack that another process leads is not waited for.
       readings: cache.readings ?? (elector.isLeader ? undefined : NONE),
+      referring: cache.referring,
       // A suspended stack prunes nothing. Otherwise its leader, in any process, comes to the same plan.
       waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,
     };

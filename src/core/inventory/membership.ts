@@ -1,5 +1,4 @@
 import { CONTROL_KEYS } from "../base/control-keys.ts";
-import { memoize } from "../base/memoize.ts";
 import type { JsonObject } from "../object/json.ts";
 import { labelOf } from "../object/live-object.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
@@ -28,15 +27,11 @@ export function isMember(
 ): boolean {
   const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
   if (set !== of.applySetId && !of.earlierSets.has(set)) return false;
-  return ownsLabel(live, of.manager, of.renamedFrom);
-}
-
-const ownsLabel = memoize((live: JsonObject, manager: string, renamedFrom: readonly string[]) => {
-  const names = [manager, ...renamedFrom];
+  const names = [of.manager, ...of.renamedFrom];
   return readEntriesOf(live, names).some(
     (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),
   );
-});
+}
 
 export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
   return fieldPath(["metadata", field, key]);

@@ -40,7 +40,8 @@ export function isAtRest(status: StackStatus): boolean {
 
 /** Targets come first, so a chain ends in one round. */
 function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
-  const byId = once(() => indexStatuses(objects));
+  const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
+  const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
   const left = new Map(held.map((each) => [each.id, each]));
   const others: Others = {
     isResting: (id) => !left.has(id) && byId().has(id),

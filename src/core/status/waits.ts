@@ -25,7 +25,9 @@ export function findAwaited(plan: Plan, { siblings }: Look): ReadonlySet<string>
  */
 export function findHolders(plan: Plan, look: Look): readonly ObjectRef[] {
   return [...findBlocking(plan)]
-    .filter(([key]) => isOutsider(key, look) && !keysOf(look.desired.manifests).has(key))
+    .filter(
+      ([key]) => isOutsider(key, look) && !look.memos.call(keysOf, look.desired.manifests).has(key),
+    )
     .flatMap(([, id]) => refOf(id, look) ?? []);
 }
 

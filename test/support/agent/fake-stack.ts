@@ -3,6 +3,7 @@ import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { Memos } from "../../../src/core/base/memoize.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
@@ -73,6 +74,7 @@ export function openFakeStack(
       promotion: written.promotion,
     },
     version: "0.0.0-test",
+    memos: new Memos(),
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
 
     openRenderers: () => written.renderers ?? PLAIN_RENDERERS,

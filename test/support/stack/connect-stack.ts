@@ -11,6 +11,7 @@ import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
 import type { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { Memos } from "../../../src/core/base/memoize.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
@@ -119,6 +120,7 @@ export function connectStack(to: StackConnection): {
         digest: (value) => createHash("sha256").update(value).digest("hex"),
       },
       version: "0.0.0-test",
+      memos: new Memos(),
       sha256: (value) => createHash("sha256").update(value).digest("base64url"),
       openRenderers: (each) =>
         openRenderers(each, surroundings, {

@@ -51,7 +51,7 @@ function isInGit({ dependent, target }: Edge, { edgesFrom }: World): boolean {
   return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
 }
 
-function mayRefer(object: JsonObject, catalogue: Catalogue): boolean {
+export function mayRefer(object: JsonObject, catalogue: Catalogue): boolean {
   return (
     annotationOf(object, CONTROL_KEYS.after) !== undefined || catalogue.has(kindKey(idOf(object)))
   );
@@ -80,11 +80,11 @@ function selectUnmanaged(key: ObjectKey, { cases, look }: World): JsonObject | u
 function findSiblingEdges({ cases, look }: World): readonly Edge[] {
   const { desired, rules, siblings } = look;
   return siblings.flatMap((sibling) => {
-    const { associations, readings } = sibling;
-    const catalogue = resolveCatalogue(associations);
+    const { associations, readings, referring } = sibling;
     const live: Written[] = [];
-    for (const [key, { object }] of readings ?? []) {
-      if (!mayRefer(object, catalogue) || cases.has(key) || !isOfSibling(object, sibling)) continue;
+    for (const key of referring ?? readings?.keys() ?? []) {
+      const object = readings?.get(key)?.object;
+      if (object === undefined || cases.has(key) || !isOfSibling(object, sibling)) continue;
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
     if (live.length === 0) return [];

@@ -171,7 +171,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     sighting,
     live,
     owner,
-    isMember: live !== undefined && isMember(live, look.rules),
+    isMember: live !== undefined && look.memos.call(isMember, live, look.rules),
     isOwnedByOther: owner.kind === "other" && takeOver.kind !== "wanted",
     takeOver,
     wanted,

@@ -166,7 +166,9 @@ function fieldsOf(look: Look): readonly (keyof Look)[] {
 function unkeyedPart(look: Look, field: keyof Look): unknown {
   if (field === "sources") return { ...look.sources, followed: undefined, read: undefined };
   if (field !== "siblings") return look[field];
-  return look.siblings.map((each) => ({ ...each, readings: undefined, waiting: undefined }));
+  // `referring` is only read together with `readings`.
+  const untracked = { readings: undefined, referring: undefined, waiting: undefined };
+  return look.siblings.map((each) => ({ ...each, ...untracked }));
 }
 
 /** The caller may change containers in place, but not their items. */

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import type { Digest } from "../../base/digest.ts";
-import { type Memos, memoize } from "../../base/memoize.ts";
+import type { Memos } from "../../base/memoize.ts";
 import type { Mode } from "../../base/mode.ts";
 import type { AutoscalerEntry, RecreateEntry } from "../../catalogue/schema/integration.ts";
 import type { Transferred } from "../../drift/attribution.ts";
@@ -87,6 +87,8 @@ export interface Sibling {
   readonly associations: readonly Association[];
   /** What its last look at the cluster saw: `undefined` before the first, empty where it is not open in this process. */
   readonly readings: ReadonlyMap<ObjectKey, RolloutReading> | undefined;
+  /** The keys of `readings` whose objects may refer to others. Without it, all of them are searched. */
+  readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /** Its orphans that went at its last pass but for these objects; empty while a person holds it still. */
   readonly waiting: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 }
@@ -359,6 +361,6 @@ export function findLive(key: ObjectKey, { sightings }: Look): JsonObject | unde
   return sighting?.kind === "present" ? sighting.object : undefined;
 }
 
-export const keysOf: (manifests: readonly Manifest[]) => ReadonlySet<ObjectKey> = memoize(
-  (manifests) => new Set(manifests.map(({ id }) => objectKey(id))),
-);
+export function keysOf(manifests: readonly Manifest[]): ReadonlySet<ObjectKey> {
+  return new Set(manifests.map(({ id }) => objectKey(id)));
+}

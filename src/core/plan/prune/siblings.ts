@@ -1,3 +1,4 @@
+import type { Memos } from "../../base/memoize.ts";
 import { resolveCatalogue } from "../../graph/associations/catalogue.ts";
 import { findEdges } from "../../graph/edges.ts";
 import { type GraphObject, indexObjects } from "../../graph/model/object-set.ts";
@@ -39,7 +40,7 @@ export function findSiblingUse(
     const readings = live.map(([, reading]) => reading);
     const named = findNamed(sibling, readings, orphans);
     const known = new Set(named.map(pairOf));
-    const running = findRunning(sibling, readings, orphans);
+    const running = findRunning(sibling, readings, orphans, look.memos);
     return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
   });
 }
@@ -77,12 +78,14 @@ function findRunning(
   { name }: Sibling,
   readings: readonly RolloutReading[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
+  memos: Memos,
 ): readonly SiblingUse[] {
   const used = [...orphans].filter(
     ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
   );
   if (used.length === 0) return [];
-  return readings.filter(isRolling).flatMap(({ object }) => {
+  const rolling = readings.filter((each) => memos.call(isRolling, each));
+  return rolling.flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);
     const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
