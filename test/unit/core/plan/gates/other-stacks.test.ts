@@ -68,6 +68,15 @@ describe("rule (L): a target waits for live dependents of other stacks, too", ()
   ])("$title", ({ lines, want }) => {
     expect(lines).toEqual(want);
   });
+
+  test("only the objects that the other stack lists as referring are searched", () => {
+    const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
+    const lines = [[keyOf(ahead)], []].flatMap((keys) => {
+      const siblings = [billing({ readings, referring: new Set(keys) })];
+      return decide(lookOf({ ...DOWN, siblings })).lines;
+    });
+    expect(lines).toEqual([HELD, GOES]);
+  });
 });
 
 test("the stack of such a dependent is awaited: what it does is news here", () => {
