@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { uniqueBy } from "../../core/base/collections.ts";
+import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type ApplySetScope, scopeOf } from "../../core/inventory/apply-set.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
@@ -65,6 +66,7 @@ function indexManifests(
   manifests: readonly Manifest[],
   { rules, parent }: Setup,
 ): Omit<RevisionIndex, "outerTargets" | "versionGated"> {
+  const catalogue = resolveCatalogue(rules.associations);
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
@@ -86,20 +88,21 @@ function indexManifests(
       ),
       ({ kind, namespace }) => `${kind}/${namespace}`,
     ),
-    references: manifests.flatMap((each) => findReferences(each, rules)),
+    references: manifests.flatMap((each) => findReferences(each, rules, catalogue)),
   };
 }
 
 function findReferences(
   manifest: Manifest,
-  { restarts, associations }: Setup["rules"],
+  { restarts }: Setup["rules"],
+  catalogue: Catalogue,
 ): readonly Reference[] {
   const { id, body } = manifest;
   const choice = restartChoice(body);
   if (restarts.watch === "off" || choice === "off") return [];
   const template = templateOf(id, restarts);
   const ofPods = template === undefined ? [] : findSources(body, template, restarts);
-  return [...ofPods, ...findOperatorSources(manifest, associations)].map((source) => ({
+  return [...ofPods, ...findOperatorSources(manifest, catalogue)].map((source) => ({
     id: sourceId(source, id.namespace),
     isRequested: choice === "on",
   }));

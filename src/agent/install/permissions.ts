@@ -1,5 +1,5 @@
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { findDependentKinds } from "../../core/graph/associations/catalogue.ts";
+import { findDependentKinds, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
@@ -227,7 +227,8 @@ function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig
   if (secrets.watch === "off" || restartChoice(body) === "off") return [];
   const template = templateOf(id, { templates: compileTemplates(secrets) });
   const ofPods = template === undefined ? [] : findSources(body, template, secrets);
-  return [...ofPods, ...findOperatorSources(manifest, associations)].map(({ kind }) => ({
+  const ofOperator = findOperatorSources(manifest, resolveCatalogue(associations));
+  return [...ofPods, ...ofOperator].map(({ kind }) => ({
     group: "",
     kind,
     namespace: id.namespace,

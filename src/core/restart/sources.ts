@@ -1,10 +1,6 @@
 import { uniqueBy } from "../base/collections.ts";
 import { groupBy } from "../base/group-by.ts";
-import {
-  type Association,
-  type Catalogue,
-  resolveCatalogue,
-} from "../graph/associations/catalogue.ts";
+import type { Association, Catalogue } from "../graph/associations/catalogue.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { type JsonObject, objectAt } from "../object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../object/object-id.ts";
@@ -86,9 +82,9 @@ export function sourceFieldsOf(id: ObjectId, catalogue: Catalogue): readonly Ass
 /** The Secrets and ConfigMaps of a custom resource's own namespace for which it can carry the uid label. */
 export function findOperatorSources(
   manifest: Manifest,
-  associations: readonly Association[],
+  catalogue: Catalogue,
 ): readonly UsedSource[] {
-  const found = sourceFieldsOf(manifest.id, resolveCatalogue(associations))
+  const found = sourceFieldsOf(manifest.id, catalogue)
     .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
     .flatMap((entry) => findFieldReferences(manifest, entry))
     .filter(({ id }) => id.namespace === manifest.id.namespace);

@@ -46,7 +46,7 @@ export function markCase(item: ObjectCase, world: World): ObjectCase {
     podTemplate === undefined ? [] : memos.call(findSources, manifest.body, podTemplate, restarts);
   const seen = ofPods.map((used) => findSource(used, user, world));
   const labelOnly = memos
-    .call(findOperatorSources, manifest, associations)
+    .call(findOperatorSources, manifest, catalogue)
     .map((used) => findSource(used, user, world).now);
   if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
     return item;
