@@ -34,7 +34,8 @@ interface Running extends Run {
 }
 
 const SAMPLES = 11;
-const STATUS_UPDATES = 40;
+/** One minute, so that every sample has one scheduled poll of the repository. */
+const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
 
 /** Measures the selected rows at one size. */
