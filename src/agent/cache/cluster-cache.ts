@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { put, toggle } from "../../core/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
 import { ClusterError } from "../../core/base/errors.ts";
-import { haveSameItems, memoize } from "../../core/base/memoize.ts";
+import { haveSameItems, Memos } from "../../core/base/memoize.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
 import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
@@ -87,6 +87,8 @@ interface ObserveOptions {
 export class ClusterCache {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
+  /** Shared with the planner, which checks the membership of the same objects. */
+  readonly memos = new Memos();
   /** With the agent's identity. They are kept apart so that no manifest can read through them. */
   readonly #ownWatches: Watches;
   readonly #setup: StackSetup;
@@ -97,7 +99,6 @@ export class ClusterCache {
   readonly #digestKeys: DigestKeys;
   readonly #related: RelatedObjects;
   readonly #catalogue: Catalogue;
-  readonly #isMember = memoize(isMember);
   readonly #responses = new Responses();
   readonly #pods = new PodIndex();
   readonly #sightings = new Map<ObjectKey, Sighting>();
@@ -270,9 +271,7 @@ export class ClusterCache {
       if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
       return (
         kind !== "synced" ||
-        [...objects].some(
-          ([key, object]) => this.#isMember(object, rules) && !this.#hasCurrentName(key),
-        )
+        [...objects].some(([key, object]) => this.#isMember(object) && !this.#hasCurrentName(key))
       );
     });
   }
@@ -421,7 +420,11 @@ export class ClusterCache {
   #findMember(key: ObjectKey, lists: readonly Following[]): JsonObject | undefined {
     if (this.kinds.gone.has(scopeOfKey(key).kind)) return undefined;
     const object = this.#responses.newest(key, lists);
-    return object !== undefined && this.#isMember(object, this.#setup.rules) ? object : undefined;
+    return object !== undefined && this.#isMember(object) ? object : undefined;
+  }
+
+  #isMember(object: JsonObject): boolean {
+    return this.memos.call(isMember, object, this.#setup.rules);
   }
 
   #refreshReading(key: ObjectKey): boolean {

@@ -218,6 +218,7 @@ export class PlannerState {
       nowMs,
       rules,
       digest: ports.digest,
+      memos: cache.memos,
       desired,
       unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       isOnlyLook: options.isOnlyLook,

@@ -1,5 +1,4 @@
 import { put } from "../../core/base/collections.ts";
-import { Memos } from "../../core/base/memoize.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import {
@@ -38,7 +37,6 @@ type KeyedParts = Pick<
   | "versions"
   | "pods"
   | "memory"
-  | "memos"
 >;
 
 /** The planner's input about each object: the cache, overlaid with answers to queries. It records which objects changed. */
@@ -48,7 +46,6 @@ export class Snapshot {
     this.#changed.add(key);
   };
   readonly memory = new Memory(this.#markChanged);
-  readonly #memos = new Memos();
   readonly #earlier = new Answers<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new Answers<DryRunAnswer>(this.#markChanged);
   readonly #probes = new Answers<ProbeAnswer>(this.#markChanged);
@@ -78,7 +75,6 @@ export class Snapshot {
       versions: this.#versions.values,
       pods: this.#pods,
       memory: this.memory.entries,
-      memos: this.#memos,
     };
   }
 
