@@ -15,7 +15,7 @@ import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import type { Party } from "../../rollout/party.ts";
 import type { Verdict } from "../../rollout/verdict.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
-import { isLeftAlone, isSettledByOthers } from "../desired/live-match.ts";
+import { isSettledByOthers } from "../desired/live-match.ts";
 import { isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
 import {
   type Desired,
@@ -94,7 +94,7 @@ export function findParty(world: World, id: ObjectId): Party {
   const plan = world.decided.get(key);
   const isLeft = item !== undefined && isLeftToOthers(item);
   const { memos } = world.look;
-  const isSettled = item !== undefined && isLeftAlone(item) && memos.call(isSettledByOthers, item);
+  const isSettled = isSettledByOthers(item, memos);
   return {
     id,
     memos,

@@ -189,7 +189,7 @@ function isSupportDue(
 
 function isUnfinished(item: ObjectCase, { readings, memos }: Look): boolean {
   if (item.hook?.status !== "managed") return item.ended !== "complete";
-  if (hasChange(item)) return true;
+  if (hasChange(item, memos)) return true;
   const reading = readings.get(item.key);
   const isAwaited =
     item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";

@@ -56,8 +56,8 @@ export function advanceRuns(look: Look, cases: Cases): HookState | undefined {
 }
 
 /** Whether the object has a desired change to apply, as opposed to drift. */
-export function hasChange(item: ObjectCase): boolean {
-  return item.isPending && !carriesWanted(item) && !isSettledByOthers(item);
+export function hasChange(item: ObjectCase, memos: Memos): boolean {
+  return item.isPending && !carriesWanted(item) && !isSettledByOthers(item, memos);
 }
 
 export function isReadOnly({ mode }: ObjectCase): boolean {

@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import type { Memos } from "../../base/memoize.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -50,9 +51,9 @@ export function carriesWanted({
 }
 
 /** We write nothing of it, and others have made it what Git wants: nothing is left to wait for but its own rollout. */
-export function isSettledByOthers(item: ObjectCase): boolean {
-  if (item.live === undefined || !isLeftAlone(item)) return false;
-  return carriesManifest(item.live, item.wanted.expected);
+export function isSettledByOthers(item: ObjectCase | undefined, memos: Memos): boolean {
+  if (item?.live === undefined || !isLeftAlone(item)) return false;
+  return memos.call(carriesManifest, item.live, item.wanted.expected);
 }
 
 /** Nothing of it is written, whatever Git wants. */

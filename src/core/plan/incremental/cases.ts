@@ -145,9 +145,9 @@ export function isSameCase(a: ObjectCase | undefined, b: ObjectCase): boolean {
   return a?.sighting === b.sighting && a?.memory === b.memory && dequal(a, b);
 }
 
-function selectMainChange(key: ObjectKey, { cases }: World): true | undefined {
+function selectMainChange(key: ObjectKey, { cases, look }: World): true | undefined {
   const item = cases.get(key);
-  return item !== undefined && item.manifest.hook === undefined && hasChange(item)
+  return item !== undefined && item.manifest.hook === undefined && hasChange(item, look.memos)
     ? true
     : undefined;
 }

@@ -39,7 +39,7 @@ export function choosePhase(item: ObjectCase, decision: Decision, world: World):
     return still("ApplyingChanges");
   }
   const reading = world.look.readings.get(item.key);
-  const isWaiting = item.isPending && !isSettledByOthers(item);
+  const isWaiting = item.isPending && !isSettledByOthers(item, world.look.memos);
   if (reading === undefined || isWaiting) return still("Pending");
   return phaseOfRollout(item, reading, world);
 }

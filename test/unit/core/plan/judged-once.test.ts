@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
-import { findParty } from "../../../../src/core/plan/context/world.ts";
-import type { ObjectCase } from "../../../../src/core/plan/desired/object-case.ts";
+import { isSettledByOthers } from "../../../../src/core/plan/desired/live-match.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
 import { worldOf } from "../../../support/plan/decide.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
@@ -35,12 +34,8 @@ test("whether others made an object what Git wants is compared once a look", () 
   const settings = manifest("ConfigMap/shop/settings", { rest: "data: {size: '2'}" });
   const { object, count } = counting(appliedAt(settings), "data");
   const look = lookOf({ git: [settings], live: [object], rules: { mode: "observe" } });
-  const world = worldOf(look);
-  const item = world.cases.get(keyFrom("ConfigMap/shop/settings"));
-  function isSettledByOthers(each: ObjectCase | undefined): boolean {
-    return each !== undefined && findParty(world, each.ref.id).change === "none";
-  }
-  const first = isSettledByOthers(item);
+  const item = worldOf(look).cases.get(keyFrom("ConfigMap/shop/settings"));
+  const first = isSettledByOthers(item, look.memos);
   const looks = count();
-  expect([isSettledByOthers(item), looks > 0, count()]).toEqual([first, true, looks]);
+  expect([isSettledByOthers(item, look.memos), looks > 0, count()]).toEqual([first, true, looks]);
 });
