@@ -40,7 +40,7 @@ const POLL_MS = 50;
 
 /** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
 export class StackRegistry {
-  /** For what each stack derives from all the others. */
+  /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, Waits>();

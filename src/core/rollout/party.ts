@@ -7,7 +7,7 @@ import type { Verdict } from "./verdict.ts";
 /** One end of an edge, as a pass knows it when it decides. */
 export interface Party {
   readonly id: ObjectId;
-  /** For judging `reading` once: every edge to an object asks again, and waves make many edges. */
+  /** Caches health and versions. Every edge to an object needs them, and sync waves create many edges. */
   readonly memos: Memos;
   readonly sighting: "present" | "absent" | "unreadable" | "not-served";
   /** The missing permission, if that is why it is unreadable. */

@@ -87,7 +87,7 @@ export interface Sibling {
   readonly associations: readonly Association[];
   /** What its last look at the cluster saw: `undefined` before the first, empty where it is not open in this process. */
   readonly readings: ReadonlyMap<ObjectKey, RolloutReading> | undefined;
-  /** The keys of `readings` whose objects may refer to others. Without it, all of them are searched. */
+  /** The keys of `readings` whose objects may refer to others. If undefined, all readings are searched. */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /** Its orphans that went at its last pass but for these objects; empty while a person holds it still. */
   readonly waiting: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
