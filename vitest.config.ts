@@ -6,6 +6,8 @@ const COMMON = {
   setupFiles: ["test/support/runner/property-seed.ts"],
   testTimeout: 60_000,
   hookTimeout: 120_000,
+  // The default of one second is too short for a busy machine.
+  expect: { poll: { timeout: 15_000 } },
   // No test mocks a module, and importing the sources again for each file takes longer than most tests.
   isolate: false,
   // Keeps compiled modules in node_modules, by content hash.
@@ -44,7 +46,7 @@ const RUNS_ALONE = "test/acceptance/ownership/transfer-limits.test.ts";
 
 /** These assert how long something takes, so they get fewer neighbours. */
 const TIMED =
-  "test/acceptance/*/{fights-speed,first-cause,ignored,order-external,order-rollout-kinds,recreate-foreign,skip,superseded}.test.ts";
+  "test/acceptance/*/{fights-speed,first-cause,hooks,ignored,order-external,order-rollout-kinds,recreate-foreign,skip,superseded}.test.ts";
 
 /** These keep the CPU busy and leave thousands of objects behind. */
 const RANDOM =

@@ -113,7 +113,8 @@ describe("the page, while things change", () => {
       window.touched = new Set();
       new MutationObserver((all) => all.forEach(({ target }) => touched.add(target.nodeName)))
         .observe(document.body, { subtree: true, childList: true, characterData: true, attributes: true })`);
-    await until(seen.page, "/^[6-9]s/.test(document.querySelector('.facts time').textContent)");
+    seen.advanceClock(120_000);
+    await until(seen.page, "/^2m/.test(document.querySelector('.facts time').textContent)");
     expect(await seen.page.evaluate("[...touched]")).toEqual(["TIME"]);
     await seen.close();
   });
@@ -201,7 +202,7 @@ async function outline(page: Page): Promise<unknown> {
 
 /** Polled from outside: the page's policy allows no text to become code. */
 async function until(page: Page, condition: string): Promise<void> {
-  await expect.poll(async () => page.evaluate(condition), { timeout: 15_000 }).toBe(true);
+  await expect.poll(async () => page.evaluate(condition)).toBe(true);
 }
 
 async function focusedText(page: Page): Promise<string> {

@@ -1,5 +1,5 @@
 import { connect, createServer, type Socket } from "node:net";
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { type ServerOptions, startServer } from "../../../src/web/http/server.ts";
@@ -192,7 +192,7 @@ describe("closing", () => {
     });
     const sockets = await Promise.all(Array.from({ length: 100 }, async () => halfSent(port)));
     for (const socket of sockets) socket.write("Host: x\r\n\r\n");
-    await vi.waitFor(() => expect(asked).toBe(100));
+    await expect.poll(() => asked).toBe(100);
     await expect(ask(port, "/")).rejects.toThrow(/hang up|ECONNRESET/);
     for (const socket of sockets) socket.destroy();
   });
@@ -207,7 +207,7 @@ describe("closing", () => {
     );
     const busy = await halfSent(port);
     busy.write("Host: x\r\n\r\nGET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
-    await vi.waitFor(() => expect(answers.length).toBe(2));
+    await expect.poll(() => answers.length).toBe(2);
     const first = new Promise((resolve) => busy.once("data", resolve));
     answers[0]?.();
     await first;

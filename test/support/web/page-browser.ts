@@ -15,6 +15,8 @@ export interface SeenPage {
   readonly complaints: readonly string[];
   /** Changes what the agent shows. */
   show(next: PageDocument): void;
+  /** Moves the server's clock, which otherwise stands still at `NOW_MS`. */
+  advanceClock(byMs: number): void;
   /** Ends the server, and starts another one at the same address. */
   stopServer(): Promise<void>;
   startServer(): Promise<void>;
@@ -61,20 +63,20 @@ export async function seePage(
   };
 }
 
-interface ServedPage extends Pick<SeenPage, "show" | "stopServer" | "startServer"> {
+interface ServedPage
+  extends Pick<SeenPage, "show" | "advanceClock" | "stopServer" | "startServer"> {
   port(): number;
 }
 
-/** Ages are relative to a clock that begins at `NOW_MS` and goes on. */
 async function servePage(document: PageDocument, pace: Partial<HubPace>): Promise<ServedPage> {
   const assets = await readPageAssets();
-  const startedAtMs = Date.now();
+  let nowMs = NOW_MS;
   const { view, show } = fakeView(document);
   let server: RunningServer | undefined;
   async function start(port: number): Promise<void> {
     server = await startPageServer(
       { host: "127.0.0.1", port },
-      { view, assets, now: () => NOW_MS + Date.now() - startedAtMs, pace },
+      { view, assets, now: () => nowMs, pace },
     );
   }
   await start(0);
@@ -82,10 +84,17 @@ async function servePage(document: PageDocument, pace: Partial<HubPace>): Promis
   return {
     port: () => port,
     show,
+    advanceClock(byMs) {
+      nowMs += byMs;
+    },
     async stopServer() {
       await server?.close();
       server = undefined;
     },
-    startServer: async () => start(port),
+    async startServer() {
+      // Frame ids include the server's start time, so the new server needs a later one.
+      nowMs += 1_000;
+      await start(port);
+    },
   };
 }
