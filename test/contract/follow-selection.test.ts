@@ -30,15 +30,22 @@ const TIMES = {
 
 describe("Informer", () => {
   test("a server that closes each watch at once is not asked in a tight loop", async () => {
+    const watchedAtMs: number[] = [];
     const api = await startScriptedApi(
-      serve({ list: () => [configMap("a", "1")], watch: (response) => response.end() }),
+      serve({
+        list: () => [configMap("a", "1")],
+        watch: (response) => {
+          watchedAtMs.push(Date.now());
+          response.end();
+        },
+      }),
     );
-    const following = follow(api, { times: { ...TIMES, backOffMs: 50, backOffMsMax: 10_000 } });
-    await eventually("four watches", () => watchesOf(api).length >= 4);
-    const startedAtMs = Date.now();
-    await eventually("a fifth", () => watchesOf(api).length >= 5);
+    const following = follow(api, {
+      times: { ...TIMES, shortWatchMs: 10_000, backOffMs: 50, backOffMsMax: 10_000 },
+    });
+    await eventually("five watches", () => watchedAtMs.length >= 5);
     // 50 → 100 → 200 → 400 ms, half of which is chance.
-    expect(Date.now() - startedAtMs).toBeGreaterThan(150);
+    expect(watchedAtMs[4] - watchedAtMs[3]).toBeGreaterThan(150);
     expect([following.state().kind, listsOf(api)]).toEqual(["synced", 1]);
   });
 

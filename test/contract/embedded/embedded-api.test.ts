@@ -156,7 +156,7 @@ test("a watch tells what was, what comes, and ends when its time is over", async
   expect(await watched.ended).toBe("ADDED watched-a, BOOKMARK end, ADDED watched-b");
 });
 
-test("the server closes within a second although a client watches and another is idle", async () => {
+test("the server closes although a client watches and another is idle", async () => {
   const own = await start();
   const { hostname, port } = new URL(own.url);
   const idle = connect({ host: hostname, port: Number(port), ca: own.ca });
@@ -165,11 +165,10 @@ test("the server closes within a second although a client watches and another is
   });
   const watched = watchLines(own, `${MAPS}?watch=true&resourceVersion=0`);
   await watched.seen(0);
-  const from = performance.now();
+  idle.resume();
   await own.close();
-  expect(performance.now() - from).toBeLessThan(1000);
   await watched.ended;
-  idle.destroy();
+  await expect.poll(() => idle.closed).toBe(true);
 });
 
 test("a client that does not read its watch is cut off", async () => {

@@ -13,6 +13,8 @@ export interface EventStream {
   readonly events: readonly ReceivedEvent[];
   /** The other side ended it. */
   readonly isEnded: () => boolean;
+  /** It ended with a complete response, not with a cut connection. */
+  readonly isComplete: () => boolean;
   close(): void;
 }
 
@@ -45,6 +47,7 @@ export async function openEventStream(
           headers: response.headers,
           events,
           isEnded: () => isEnded,
+          isComplete: () => response.complete,
           close() {
             asked.destroy();
           },

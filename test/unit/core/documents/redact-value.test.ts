@@ -113,12 +113,11 @@ describe("credentials in a text", () => {
     expect(maskCredentials(text)).toBe(expected);
   });
 
-  test("a long hostile text takes no time", () => {
+  test("finds credentials at the end of a long hostile text", () => {
     const text =
-      "http://".repeat(20_000) + "Authorization: ".repeat(20_000) + "basic ".repeat(20_000);
-    const before = performance.now();
-    maskCredentials(text);
-    expect(performance.now() - before).toBeLessThan(1000);
+      "http://".repeat(200_000) + "Authorization: ".repeat(200_000) + "basic ".repeat(200_000);
+    const masked = maskCredentials(`${text}https://user:hunter2@host`);
+    expect(masked.split(" ").at(-1)).toBe("https://(credentials)@host");
   });
 });
 

@@ -144,10 +144,8 @@ describe("parseYaml, problems", () => {
     expect(brief(`[${",".repeat(1_000_000)}`)).toBe("1:1 the document is too long");
   });
 
-  test("300,000 levels end with the first ones", () => {
-    const startedMs = performance.now();
-    expect(brief("[".repeat(300_000))).toBe("1:1 the document is nested too deeply");
-    expect(performance.now() - startedMs).toBeLessThan(100);
+  test("two million levels are refused for their depth, before their length counts", () => {
+    expect(brief("[".repeat(2_000_000))).toBe("1:1 the document is nested too deeply");
   });
 
   test("200 levels are taken", () => {

@@ -54,7 +54,5 @@ test.each([
 });
 
 test("a long duration of digits is read once, not once for each digit", () => {
-  const startedMs = performance.now();
-  expect(scheduleFault(`@every ${"1".repeat(100_000)}`)).toContain("invalid duration");
-  expect(performance.now() - startedMs).toBeLessThan(500);
+  expect(scheduleFault(`@every ${"1".repeat(1_000_000)}`)).toContain("invalid duration");
 });

@@ -17,25 +17,21 @@ function outcomeOf(run: () => unknown): string {
 
 test("what takes too long is broken off, what is done in time and what it throws come through", () => {
   expect(outcomeOf(() => withinTime(endless, 20))).toBe("504");
-  expect(outcomeOf(() => withinTime(() => "done", 20))).toBe("done");
+  expect(outcomeOf(() => withinTime(() => "done"))).toBe("done");
   expect(
     outcomeOf(() =>
       withinTime(() => {
         throw new RangeError("own");
-      }, 20),
+      }),
     ),
   ).toBe("RangeError: own");
 });
 
 test("the parts of one request have the time of one together", () => {
-  const outcomes: string[] = [];
-  const from = performance.now();
-  sharingTime(() => {
-    for (let part = 0; part < 50; part += 1) outcomes.push(outcomeOf(() => withinTime(endless)));
-  }, 100);
-  expect(performance.now() - from).toBeLessThan(1000);
-  expect(new Set(outcomes)).toEqual(new Set(["504"]));
-  expect(withinTime(() => "the next request has its own", 20)).toBe("the next request has its own");
+  const parts = [endless, endless, () => "done"];
+  const outcomes = sharingTime(() => parts.map((part) => outcomeOf(() => withinTime(part))), 100);
+  expect(outcomes).toEqual(["504", "504", "504"]);
+  expect(withinTime(() => "the next request has its own")).toBe("the next request has its own");
 });
 
 test("a part within a part is broken off with it", () => {

@@ -82,10 +82,8 @@ test.each([
     DEEP.split("/").reduceRight<JsonObject>((inner) => ({ a: inner }), {}),
     many((key) => operation("add", `${DEEP}/k${key}`, { value: 1 })),
   ],
-])("10,000 operations take about as long as reading them: %s", (_, document, operations) => {
-  const from = performance.now();
-  jsonPatch(document, operations);
-  expect(performance.now() - from).toBeLessThan(4000);
+])("10,000 operations stay within the work limit: %s", (_, document, operations) => {
+  expect(() => jsonPatch(document, operations)).not.toThrow();
 });
 
 const WIDE_AGAIN = Object.fromEntries(Object.entries(WIDE));

@@ -109,7 +109,5 @@ test("a column says where it comes from, unless it is described", () => {
 });
 
 test("a filter of very many blanks does not hold up everybody", () => {
-  const startedMs = performance.now();
-  expect(cell(OBJECT, `.spec.list[?(@.type${" ".repeat(50_000)})].type`)).toBe("Ready");
-  expect(performance.now() - startedMs).toBeLessThan(500);
+  expect(cell(OBJECT, `.spec.list[?(@.type${" ".repeat(1_000_000)})].type`)).toBe("Ready");
 });
