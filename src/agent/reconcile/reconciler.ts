@@ -233,7 +233,7 @@ export class Reconciler {
       this.executor.isWriting ||
       !this.source.isCurrent(this.status.revision);
     if (!this.status.inSync || !hasChange) return false;
-    this.#status.markUnknown({ tip });
+    this.#status.markUnknown({ tip, reconciling: true });
     this.queue.requestPass();
     return true;
   }
@@ -305,7 +305,7 @@ export class Reconciler {
     });
     if (planned.plan.questions.length > 0) {
       errors.clear("cluster");
-      this.#status.markUnknown();
+      this.#status.markUnknown({ reconciling: true });
       return {
         ...this.#idle(),
         requeues: true,

@@ -57,7 +57,7 @@ export class StatusTracker {
 
   /** For a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    const { rollout: _, ...known } = this.#current;
+    const { rollout: _, reconciling: __, ...known } = this.#current;
     this.#current = reuse(this.#current, { ...known, ...details, inSync: false });
   }
 

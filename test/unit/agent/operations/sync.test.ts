@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { syncStack } from "../../../../src/agent/operations/sync.ts";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import type { LeaseState } from "../../../../src/ports/lease-port.ts";
+import { fakeLease } from "../../../support/agent/fake-lease.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { keyFrom } from "../../../support/plan/look-builder.ts";
+
+async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
+  const result = syncStack(stack, {
+    signal: new AbortController().signal,
+    schedule: { repeat: () => () => undefined },
+    lease: fakeLease({
+      get now() {
+        return leaseState();
+      },
+    }),
+    isOnePass: false,
+    timeoutMs: 50_000,
+    hasConfirmed: false,
+    onStatus: () => undefined,
+  });
+  await clock.pass(60_000);
+  return result;
+}
+
+test("an event during a slow status write does not end a sync as out of sync", async () => {
+  const fake = openFakeStack();
+  const { stack, source, cluster, clock } = fake;
+  cluster.namespaces.add("shop");
+  source.commit({ "a.yaml": configMapText("a", "1") });
+  await stack.source.fetch();
+  await stack.pass();
+  source.commit({ "a.yaml": configMapText("a", "1"), "README.md": "new" });
+  await stack.source.fetch();
+  let slowWrites = 0;
+  cluster.onRequest = async (line) => {
+    if (!(stack.status.inSync && stack.status.revision === stack.source.tip)) return;
+    if (!line.startsWith("apply ConfigMap/agents/") || slowWrites > 0) return;
+    slowWrites += 1;
+    stack.queue.add(keyFrom("ConfigMap/shop/a"));
+    await pause(clock, 2_000);
+  };
+  const status = await sync(fake, () => ({ kind: "held", renewBeforeMs: clock.now() + 10_000 }));
+  expect([slowWrites, status.inSync]).toEqual([1, true]);
+});
+
+test("a sync waits for a running agent that is slow to read the new commit", async () => {
+  const agent = openFakeStack();
+  const { source, clock } = agent;
+  source.commit({ "a.yaml": configMapText("a", "1") });
+  runFakeStack(agent);
+  await clock.pass(10_000);
+  source.onRequest = async (line) => (line === "blob" ? pause(clock, 10_000) : undefined);
+  const revision = source.commit({ "a.yaml": configMapText("a", "2") });
+  const status = await sync(openFakeStack({ like: agent }), () => ({
+    kind: "taken",
+    holder: "agent",
+    expiresAtMs: clock.now() + 15_000,
+  }));
+  expect(status).toMatchObject({ inSync: true, revision });
+});
