@@ -1,5 +1,6 @@
 import { countText } from "../../base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
+import { ownPods } from "../pods/owned.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
 import {
@@ -81,7 +82,8 @@ export function assessStatefulSet(reading: RolloutReading): Verdict {
     withStrategy(object, assessRevisions(reading, want)),
     count("replicas", "created", "RollingOut"),
     withStrategy(object, count("updatedReplicas", "updated", "RollingOut")),
-    assessSurplus(object, want),
+    // Just after `spec.ordinals` moves, the status describes the previous pods and omits the new one.
+    assessSurplus(object, want, ownPods(reading).length),
     count("readyReplicas", "ready", "NotReady"),
     count("availableReplicas", "available", "NotReady"),
   ]);
@@ -139,9 +141,9 @@ function countAssessor(
   };
 }
 
-function assessSurplus(body: JsonObject, want: number): Verdict {
-  const have = statusCount(body, "replicas");
-  return (have ?? 0) > want ? waiting("RollingOut", `${have} pods, ${want} wanted`) : OK;
+function assessSurplus(body: JsonObject, want: number, pods = 0): Verdict {
+  const have = Math.max(statusCount(body, "replicas") ?? 0, pods);
+  return have > want ? waiting("RollingOut", `${have} pods, ${want} wanted`) : OK;
 }
 
 /**

@@ -189,6 +189,11 @@ describe("B1: StatefulSet", () => {
     ],
     ["too many", { pods: three, status: "{replicas: 4}" }, "RollingOut: 4 pods, 3 wanted"],
     [
+      "a pod that the status does not count yet",
+      { pods: [...three, NEW] },
+      "RollingOut: 4 pods, 3 wanted",
+    ],
+    [
       "no update revision",
       { pods: three, status: "{updateRevision: null}" },
       "NotObserved: its status has no update revision",
