@@ -1,7 +1,6 @@
 import { countText } from "../../base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../object/json.ts";
-import { ownPods } from "../pods/owned.ts";
-import { findPodRevisions } from "../pods/revisions.ts";
+import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
 import {
   awaitCondition,
@@ -28,7 +27,7 @@ export function assessDeployment(reading: RolloutReading): Verdict {
   return firstShut([
     assessPause(object),
     assessDeadline(object),
-    assessRevisions(reading, want),
+    assessRevisions(findPodRevisions(reading), want),
     count("replicas", "created", "RollingOut"),
     count("updatedReplicas", "updated", "RollingOut"),
     assessExtra(object, want),
@@ -75,15 +74,16 @@ export function assessStatefulSet(reading: RolloutReading): Verdict {
   const { object } = reading;
   const want = numberAt(object, "spec", "replicas") ?? 1;
   const count = countAssessor(object, want);
+  const pods = findPodRevisions(reading);
   return firstShut([
     textAt(object, "status", "updateRevision") === undefined
       ? waiting("NotObserved", "its status has no update revision")
       : OK,
-    withStrategy(object, assessRevisions(reading, want)),
+    withStrategy(object, assessRevisions(pods, want)),
     count("replicas", "created", "RollingOut"),
     withStrategy(object, count("updatedReplicas", "updated", "RollingOut")),
-    // Just after `spec.ordinals` moves, the status describes the previous pods and omits the new one.
-    assessSurplus(object, want, ownPods(reading).length),
+    // Just after `spec.ordinals` changes, the status describes the previous pods and omits the new one.
+    assessSurplus(object, want, pods.updated.length + pods.old.length),
     count("readyReplicas", "ready", "NotReady"),
     count("availableReplicas", "available", "NotReady"),
   ]);
@@ -102,7 +102,7 @@ export function assessDaemonSet(reading: RolloutReading): Verdict {
   const count = countAssessor(object, want);
   return firstShut([
     count("currentNumberScheduled", "created", "RollingOut"),
-    withStrategy(object, assessRevisions(reading, want)),
+    withStrategy(object, assessRevisions(findPodRevisions(reading), want)),
     withStrategy(object, count("updatedNumberScheduled", "updated", "RollingOut")),
     count("numberAvailable", "available", "NotReady"),
     count("numberReady", "ready", "NotReady"),
@@ -141,8 +141,8 @@ function countAssessor(
   };
 }
 
-function assessSurplus(body: JsonObject, want: number, pods = 0): Verdict {
-  const have = Math.max(statusCount(body, "replicas") ?? 0, pods);
+function assessSurplus(body: JsonObject, want: number, podCount = 0): Verdict {
+  const have = Math.max(statusCount(body, "replicas") ?? 0, podCount);
   return have > want ? waiting("RollingOut", `${have} pods, ${want} wanted`) : OK;
 }
 
@@ -150,8 +150,7 @@ function assessSurplus(body: JsonObject, want: number, pods = 0): Verdict {
  * Waits while pods of an older revision are there, terminating ones included, or fewer of the present one than wanted.
  * Counted from the pods of the reading, because a status does not count terminating pods.
  */
-function assessRevisions(reading: RolloutReading, want: number): Verdict {
-  const { old, updatedToStay } = findPodRevisions(reading);
+function assessRevisions({ old, updatedToStay }: PodRevisions, want: number): Verdict {
   if (old.length === 0 && updatedToStay >= want) return OK;
   const updated = `${Math.min(updatedToStay, want)} of ${want} pods updated`;
   return waiting(
