@@ -316,7 +316,7 @@ export const stackSchema = z.object({
   inSync: z.boolean(),
   /** How far `revision` is. `pruning`: all objects are ready, but orphans remain. Absent while that is unknown. */
   rollout: z.enum(["incomplete", "pruning", "complete"]).exactOptional(),
-  /** The agent knows of a change that it has not assessed yet, so `inSync: false` is not a result. */
+  /** A slow or incomplete pass has not assessed a known change yet, so `inSync: false` is provisional. */
   reconciling: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
   /** Requests that changed objects of the stack since this run began; in a plan zero. */
