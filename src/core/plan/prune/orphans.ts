@@ -16,6 +16,7 @@ import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
+import { findMissingConfirmation } from "../policy/confirmation.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
 import { findLiveDependents, type Orphan, waitForFinalizers } from "./dependents.ts";
@@ -79,7 +80,11 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
             findHeldBehind(world, [...byKey.keys(), ...successors.values()]),
           )(orphan)
         : unsettled()(orphan),
-    brake: findPruneBrake(going, world.look),
+    // An orphan that waits for its own confirmation must not hold the others through the limit.
+    brake: findPruneBrake(
+      going.filter(({ object }) => findMissingConfirmation(object, world.look) === undefined),
+      world.look,
+    ),
   };
 }
 
@@ -175,9 +180,10 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
   const { stop, brake, world } = scene;
   if (stop !== undefined) return { reason: stop };
   if (findActiveTask(key, world) !== undefined) return { reason: "the hook is still running" };
-  if (brake !== undefined) {
+  const unconfirmed = brake ?? findUnconfirmed(key, scene);
+  if (unconfirmed !== undefined) {
     askOnce(ref, world);
-    return { reason: brake, confirm: world.look.desired.revision };
+    return { reason: unconfirmed, confirm: world.look.desired.revision };
   }
   const waits = findOrphanWaits(key, scene);
   if (waits !== undefined && !scene.firsts().has(key)) return waits;
@@ -187,6 +193,16 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
     findStackHold(ref, world) ??
     findUnsettledUse(key, scene);
   return reason === undefined ? findUnheard(ref, world) : { reason };
+}
+
+/** The members of a cycle are deleted together, so one that needs confirmation holds them all. */
+function findUnconfirmed(key: ObjectKey, scene: PruneScene): string | undefined {
+  return membersOf(key, scene)
+    .map(({ key: member, object }) => {
+      const reason = findMissingConfirmation(object, scene.world.look);
+      return reason && (member === key ? reason : `it is pruned with ${member}, whose ${reason}`);
+    })
+    .find((reason) => reason !== undefined);
 }
 
 function findStackHold(ref: ObjectRef, world: World): string | undefined {
