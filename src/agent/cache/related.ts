@@ -42,7 +42,10 @@ export class RelatedObjects {
     this.#selections.set(key, selections);
     for (const each of selections) this.#readers.add(scopeText(each), key);
     const states = selections.map((each) => this.#watches.stateOf(each));
-    if (states.some((state) => state?.kind !== "synced")) return undefined;
+    const isMissing = related.sources.some(
+      ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
+    );
+    if (isMissing) return undefined;
     return related.pick(states.flatMap((state) => [...(state?.objects.values() ?? [])]));
   }
 }
@@ -52,17 +55,19 @@ export async function listRelated(
   related: Related,
   cluster: ClusterPort,
 ): Promise<readonly JsonObject[] | undefined> {
-  try {
-    const lists = await Promise.all(selectionsOf(related).map(async (each) => cluster.list(each)));
-    return related.pick(lists.flat());
-  } catch (error) {
-    if (error instanceof ClusterError && error.code === "forbidden") return undefined;
-    throw error;
-  }
+  const lists = await Promise.all(
+    selectionsOf(related).map(async (selection, index) =>
+      cluster.list(selection).catch((error: unknown) => {
+        if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
+        return related.sources[index]?.isOptional === true ? [] : undefined;
+      }),
+    ),
+  );
+  return lists.every((each) => each !== undefined) ? related.pick(lists.flat()) : undefined;
 }
 
 function selectionsOf({ sources }: Related): readonly Selection[] {
-  return sources.map((source) => ({ ...source, labelSelector: "" }));
+  return sources.map(({ isOptional: _, ...source }) => ({ ...source, labelSelector: "" }));
 }
 
 function scopeText(selection: Selection): string {

@@ -196,15 +196,16 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
     if (kindKey(id) === "PersistentVolumeClaim") {
       return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH, isOptional: true }];
     }
-    if (podSelectionOf(body, versionPaths) !== undefined) return watchNeeds(id, [parseKind("Pod")]);
+    const hasPods = podSelectionOf(body, versionPaths) !== undefined;
     const { sources = [] } = findRelated(body, versionPaths, gated.has(objectKey(id))) ?? {};
-    return sources.map(({ apiVersion, kind, namespace }) => ({
+    const related = sources.map(({ apiVersion, kind, namespace }) => ({
       group: groupOf(apiVersion),
       kind,
       namespace,
       verbs: WATCH,
       isOptional: true,
     }));
+    return hasPods ? [...watchNeeds(id, [parseKind("Pod")]), ...related] : related;
   });
 }
 

@@ -1,6 +1,7 @@
 import type { Json } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
 import type { ObjectId } from "../object/object-id.ts";
+import { parseQuantity } from "../object/quantity.ts";
 import { findMismatches, type Mismatch } from "../ownership/fields/atomic-values.ts";
 import { EMPTY_SET } from "../ownership/fields/field-set.ts";
 import type { ManagerEntry } from "../ownership/fields/manager-entry.ts";
@@ -115,9 +116,6 @@ function isZero(value: Json): boolean {
 /** Elsewhere `1.10` and `1.1` may be two versions. */
 const QUANTITY_FIELD = /\/(?:(?:requests|limits)\/[^/]+|cpu|memory|storage|size|sizeLimit)$/;
 
-/** @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/ */
-const QUANTITY = /^(\d+(?:\.\d+)?)(?:(m)|([kKMGTP])(i?))?$/;
-
 /** @see https://pkg.go.dev/time#ParseDuration */
 const DURATION = /^(?=\d)(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?$/;
 
@@ -126,15 +124,6 @@ function isCanonicalForm({ path, live, desired }: Mismatch): boolean {
   const parse = QUANTITY_FIELD.test(formatPath(path)) ? parseQuantity : parseSeconds;
   const value = parse(live);
   return value !== undefined && value === parse(desired);
-}
-
-function parseQuantity(value: Json | undefined): number | undefined {
-  if (typeof value === "number") return value;
-  const match = typeof value === "string" ? QUANTITY.exec(value) : null;
-  if (match === null) return undefined;
-  const [, number, milli, prefix = " ", binary] = match;
-  if (milli !== undefined) return Number(number) / 1000;
-  return Number(number) * (binary === "i" ? 1024 : 1000) ** " KMGTP".indexOf(prefix.toUpperCase());
 }
 
 function parseSeconds(value: Json | undefined): number | undefined {

@@ -1,4 +1,5 @@
 import { isVersionInPods, type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
+import { claimNameOf, claimTemplatesOf, findPodOfClaim } from "../../object/claim-templates.ts";
 import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { idOf, uidOf } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
@@ -11,6 +12,8 @@ export interface Related {
     readonly kind: string;
     readonly namespace: string;
     readonly name: string;
+    /** The other sources are of use even if this one cannot be read. */
+    readonly isOptional?: boolean;
   }[];
   /** Picks the related objects from the content of the sources, given in their order. */
   readonly pick: (objects: readonly JsonObject[]) => readonly JsonObject[];
@@ -34,6 +37,7 @@ export function findRelated(
       pick: (classes) => classes,
     };
   }
+  if (claimTemplatesOf(object).length > 0) return relatedToClaims(object);
   const isTraced = isVersionGated && id.namespace !== "" && isVersionInPods(object, paths);
   if (!isTraced || versionRuleOf(object, paths).podLabel !== undefined) return undefined;
   return {
@@ -44,6 +48,25 @@ export function findRelated(
       name: "",
     })),
     pick: (objects) => tracePods(object, objects),
+  };
+}
+
+/** The claims of a StatefulSet's pods, and the StorageClasses, which say whether a claim can grow. */
+function relatedToClaims(set: JsonObject): Related {
+  const { namespace } = idOf(set);
+  const classes = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
+  const templates = claimTemplatesOf(set);
+  return {
+    sources: [
+      { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "" },
+      { ...classes, name: "", isOptional: true },
+    ],
+    pick: (objects) =>
+      objects.filter(
+        (each) =>
+          each["kind"] === classes.kind ||
+          templates.some((template) => findPodOfClaim(set, template, claimNameOf(each))),
+      ),
   };
 }
 

@@ -1,0 +1,36 @@
+import { type Json, type JsonObject, listAt, numberAt, textAt } from "./json.ts";
+import { idOf } from "./live-object.ts";
+import { kindKey } from "./object-id.ts";
+
+/** A StatefulSet's `volumeClaimTemplates`; none for any other kind. */
+export function claimTemplatesOf(object: JsonObject): readonly Json[] {
+  const templates = listAt(object, "spec", "volumeClaimTemplates");
+  return templates.length > 0 && kindKey(idOf(object)) === "StatefulSet.apps" ? templates : [];
+}
+
+/** The name of a claim, or of a claim template. */
+export function claimNameOf(claim: Json): string {
+  return textAt(claim, "metadata", "name") ?? "";
+}
+
+/**
+ * The pod of a StatefulSet to which a template gives the claim of that name; `undefined` if it is no such claim. Claims that
+ * scaling down left behind have no pod.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#pod-identity
+ */
+export function findPodOfClaim(set: JsonObject, template: Json, name: string): string | undefined {
+  const setName = idOf(set).name;
+  const prefix = `${claimNameOf(template)}-${setName}-`;
+  const ordinal = name.startsWith(prefix) ? name.slice(prefix.length) : "";
+  const { start, count } = ordinalsOf(set);
+  const index = /^\d+$/.test(ordinal) ? Number(ordinal) - start : -1;
+  return index >= 0 && index < count ? `${setName}-${ordinal}` : undefined;
+}
+
+export function ordinalsOf(set: JsonObject): { readonly start: number; readonly count: number } {
+  return {
+    start: numberAt(set, "spec", "ordinals", "start") ?? 0,
+    count: numberAt(set, "spec", "replicas") ?? 1,
+  };
+}
