@@ -1,8 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
+/** A scheduled run that failed has the reason CronJobScheduled too. Only the message differs. */
 const TASK = {
   ready: `condition(Complete) || status.conditions[type=Complete].reason in ["CronJobScheduled", "CronJobRunning"]`,
-  failed: `status.conditions[type=Complete].reason in ["JobFailed", "SnapshotFailed"]`,
+  failed: `status.conditions[type=Complete].reason in ["JobFailed", "SnapshotFailed"] || any(status.conditions, reason == "CronJobScheduled" && message == "Failed")`,
 } as const;
 
 export const MARIADB: Integration = {

@@ -1,10 +1,61 @@
-import type { Integration } from "../schema/integration.ts";
+import type { AssociationEntry, Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
 const ANALYSIS = {
   ready: `status.phase == "Successful"`,
   failed: `status.phase in ["Failed", "Error", "Inconclusive"]`,
 } as const;
+
+const BLUE_GREEN = "spec.strategy.blueGreen";
+const CANARY = "spec.strategy.canary";
+const ROUTING = `${CANARY}.trafficRouting`;
+
+/** The fields of a Rollout that name another object, by that object's kind. */
+const PARTS = {
+  Service: [
+    `${BLUE_GREEN}.activeService`,
+    `${BLUE_GREEN}.previewService`,
+    `${CANARY}.canaryService`,
+    `${CANARY}.stableService`,
+    `${CANARY}.pingPong.pingService`,
+    `${CANARY}.pingPong.pongService`,
+    `${ROUTING}.alb.rootService`,
+    `${ROUTING}.smi.rootService`,
+  ],
+  "Ingress.networking.k8s.io": [
+    `${ROUTING}.alb.ingress`,
+    `${ROUTING}.alb.ingresses[]`,
+    `${ROUTING}.nginx.stableIngress`,
+    `${ROUTING}.nginx.stableIngresses[]`,
+  ],
+  "DestinationRule.networking.istio.io": [`${ROUTING}.istio.destinationRule`],
+  "Mapping.getambassador.io": [`${ROUTING}.ambassador.mappings[]`],
+  "TraefikService.traefik.io": [`${ROUTING}.traefik.weightedTraefikServiceName`],
+  "ApisixRoute.apisix.apache.org": [`${ROUTING}.apisix.route`],
+  "VirtualService.appmesh.k8s.aws": [`${ROUTING}.appMesh.virtualService`],
+  "VirtualNode.appmesh.k8s.aws": [
+    `${ROUTING}.appMesh.virtualNodeGroup.canaryVirtualNodeRef`,
+    `${ROUTING}.appMesh.virtualNodeGroup.stableVirtualNodeRef`,
+  ],
+} as const;
+
+/** The fields that name an AnalysisTemplate or ClusterAnalysisTemplate, by the kind that has them. */
+const TEMPLATE_FIELDS = {
+  "Rollout.argoproj.io": [
+    `${BLUE_GREEN}.prePromotionAnalysis.templates[]`,
+    `${BLUE_GREEN}.postPromotionAnalysis.templates[]`,
+    `${CANARY}.analysis.templates[]`,
+    `${CANARY}.steps[].analysis.templates[]`,
+    `${CANARY}.steps[].experiment.analyses[]`,
+  ],
+  "Experiment.argoproj.io": ["spec.analyses[]"],
+  "AnalysisTemplate.argoproj.io": ["spec.templates[]"],
+  "ClusterAnalysisTemplate.argoproj.io": ["spec.templates[]"],
+} as const;
+
+function association(field: string, target: string): AssociationEntry {
+  return { kind: "Rollout.argoproj.io", field, target, gate: "exists", optional: true };
+}
 
 export const ARGO_ROLLOUTS: Integration = {
   name: "Argo Rollouts",
@@ -14,6 +65,7 @@ export const ARGO_ROLLOUTS: Integration = {
     "https://github.com/argoproj/argo-rollouts/tree/HEAD/manifests/crds",
     "https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/ingress/ingress.go",
     "https://github.com/argoproj/argo-rollouts/blob/HEAD/rollout/scale_utils.go",
+    "https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go",
   ],
   health: [
     {
@@ -27,13 +79,21 @@ export const ARGO_ROLLOUTS: Integration = {
     { kind: "Experiment.argoproj.io", ...ANALYSIS },
   ],
   associations: [
-    {
-      kind: "Rollout.argoproj.io",
-      field: "spec.workloadRef",
-      target: "Deployment.apps",
-      gate: "exists",
-      optional: true,
-    },
+    association("spec.workloadRef", "Deployment.apps"),
+    ...Object.entries(PARTS).flatMap(([target, fields]) =>
+      fields.map((field) => association(field, target)),
+    ),
+    ...["virtualService", "virtualServices[]"].map((field) => ({
+      ...association(`${ROUTING}.istio.${field}`, "VirtualService.networking.istio.io"),
+      selector: "IstioVirtualService" as const,
+    })),
+    ...Object.entries(TEMPLATE_FIELDS).flatMap(([kind, fields]) =>
+      fields.map((field) => ({
+        ...association(field, "AnalysisTemplate.argoproj.io"),
+        kind,
+        selector: "AnalysisTemplateRef" as const,
+      })),
+    ),
   ],
   secrets: {
     references: [

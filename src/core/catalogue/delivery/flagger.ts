@@ -51,8 +51,8 @@ export const FLAGGER: Integration = {
       {
         manager: "flagger",
         kinds: ["Service"],
-        paths: ["/spec/selector"],
-        reason: "it points the Service at the primary pods",
+        paths: ["/spec/selector", "/spec/ports"],
+        reason: "it points the Service at the primary pods and the Canary's ports",
       },
       {
         manager: "flagger",

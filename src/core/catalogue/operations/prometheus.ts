@@ -47,6 +47,7 @@ export const PROMETHEUS: Integration = {
           "spec.**.authorization.credentials",
           "spec.**.accessKey",
           "spec.**.secretKey",
+          "spec.**.proxyConnectHeader.*",
         ],
         configMaps: ["spec.**.configMap"],
       },

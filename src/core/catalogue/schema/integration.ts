@@ -50,7 +50,7 @@ export interface AssociationEntry {
 
 /**
  * How an association's field is read. `any` is a name, or an object with a name. `labels` and `labelsInAllNamespaces`
- * are label selectors. The others restrict the fields of a reference, and are named after types of ECK's API.
+ * are label selectors. The others are named after types of the APIs of ECK and Argo Rollouts.
  */
 export const SELECTORS = [
   "any",
@@ -61,6 +61,8 @@ export const SELECTORS = [
   "ObjectSelector",
   "ElasticsearchSelector",
   "FleetServerSelector",
+  "AnalysisTemplateRef",
+  "IstioVirtualService",
 ] as const;
 
 /** An entry of `stacks[].secrets.references`. */

@@ -1,10 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** InvalidProviderConfig also stands for credentials that do not exist yet. */
-const STORE = {
-  ready: "condition(Ready)",
-  failed: `status.conditions[type=Ready].reason == "InvalidStoreConfiguration"`,
-} as const;
+/** A store never fails: its only error, InvalidProviderConfig, also stands for credentials that do not exist yet. */
+const STORE = { ready: "condition(Ready)" } as const;
 
 export const EXTERNAL_SECRETS: Integration = {
   name: "External Secrets",
@@ -18,7 +15,7 @@ export const EXTERNAL_SECRETS: Integration = {
     {
       kind: "ExternalSecret.external-secrets.io",
       ready: "condition(Ready)",
-      failed: `status.conditions[type=Ready].reason == "SecretSyncedError"`,
+      failed: `status.conditions[type=Ready].reason in ["SecretSyncedError", "ResourceSyncedError"]`,
     },
     {
       kind: "PushSecret.external-secrets.io",

@@ -8,6 +8,7 @@ import { groupOf, kindKey, type ObjectId, objectKey, parseKind } from "../../obj
 import { acceptsTarget, findFieldReferences } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
+import { toPlainReference } from "./argo-references.ts";
 import type { Catalogue, CatalogueEntry, SelectorName } from "./catalogue.ts";
 import { type Fault, type Reference, readReference } from "./reference.ts";
 
@@ -90,6 +91,10 @@ function readEntry(place: Omit<Field, "value">): FoundInField {
 
 function readField(field: Field, selector: Exclude<SelectorName, "source">): FoundInField {
   if (selector === "labels" || selector === "labelsInAllNamespaces") return readLabels(field);
+  if (selector === "AnalysisTemplateRef" || selector === "IstioVirtualService") {
+    const value = { ...field.value, value: toPlainReference(field.value.value, selector) };
+    return readField({ ...field, value, entry: { ...field.entry, selector: "any" } }, "any");
+  }
   const read = readReference(field.value, selector);
   return read.ok
     ? { edges: edgesOf(field, read.reference), faults: [] }

@@ -1,5 +1,6 @@
 import type { FieldValue } from "../../object/field-values.ts";
 import { isJsonObject, type JsonObject, textAt, valueAt } from "../../object/json.ts";
+import type { ArgoSelector } from "./argo-references.ts";
 import type { SelectorName } from "./catalogue.ts";
 
 /** What one reference names; empty text for nothing. */
@@ -25,7 +26,7 @@ type ReadReference =
   | { readonly ok: true; readonly reference: Reference }
   | { readonly ok: false; readonly faults: readonly Fault[] };
 
-type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source">;
+type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source" | ArgoSelector>;
 
 interface Fields extends Reference {
   readonly serviceName: string;

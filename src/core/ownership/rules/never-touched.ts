@@ -165,11 +165,17 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
     kinds: ["ApplicationSet.argoproj.io"],
     paths: ["/metadata/annotations/argocd.argoproj.io~1application-set-refresh"],
   },
-  // What deployment.kubernetes.io/revision is to a Deployment.
+  // The controller's records, and the request of `kubectl argo rollouts restart`, which stops halfway if it is removed.
   // https://github.com/argoproj/argo-rollouts/blob/master/utils/annotations/annotations.go
+  // https://github.com/argoproj/argo-rollouts/blob/master/rollout/restart.go
   {
     kinds: ["Rollout.argoproj.io"],
-    paths: ["/metadata/annotations/rollout.argoproj.io~1revision"],
+    paths: [
+      "/metadata/annotations/rollout.argoproj.io~1revision",
+      "/metadata/annotations/rollout.argoproj.io~1workload-generation",
+      "/metadata/annotations/notified.notifications.argoproj.io",
+      "/spec/restartAt",
+    ],
   },
   // The node that was chosen through the subresource binding, what `kubectl debug` added through its own, and the token that the server
   // mounts under a name of its own: none of it can be changed or taken away.

@@ -23,6 +23,8 @@ test.each(
   SecretStore.external-secrets.io | {provider: {vault: {auth: {tokenSecretRef: {name: t}}}}} | Secret/shop/t | exists
   Prometheus.monitoring.coreos.com | {secrets: [t]} | Secret/shop/t | exists
   ServiceMonitor.monitoring.coreos.com | {endpoints: [{tlsConfig: {ca: {configMap: {name: t}}}}]} | ConfigMap/shop/t | exists
+  ScrapeConfig.monitoring.coreos.com | {proxyConnectHeader: {Proxy-Authorization: [{name: t, key: k}]}} | Secret/shop/t | exists
+  Prometheus.monitoring.coreos.com | {remoteWrite: [{oauth2: {proxyConnectHeader: {X-Key: [{name: t, key: k}]}}}]} | Secret/shop/t | exists
   Gateway.gateway.networking.k8s.io | {listeners: [{tls: {certificateRefs: [{name: t, namespace: tls}]}}]} | Secret/tls/t | exists
   HTTPRoute.gateway.networking.k8s.io | {rules: [{backendRefs: [{name: t, group: "", kind: Service}]}]} | Service/shop/t | exists
   Gateway.networking.istio.io | {servers: [{tls: {credentialName: t}}]} | Secret/shop/t | exists
@@ -70,6 +72,53 @@ test.each(
   expect(
     edgesOf(manifest(`${kind}/d`, { spec }), manifest(target), manifest("Secret/shop/t")),
   ).toEqual([`${target}@exists`]);
+});
+
+const TEMPLATE = "AnalysisTemplate.argoproj.io/shop/t";
+const CLUSTER_TEMPLATE = "ClusterAnalysisTemplate.argoproj.io/t";
+
+test.each(
+  parseTable(`
+  {blueGreen: {activeService: t}} | Service/shop/t
+  {blueGreen: {previewService: t}} | Service/shop/t
+  {blueGreen: {prePromotionAnalysis: {templates: [{templateName: t}]}}} | ${TEMPLATE}
+  {blueGreen: {postPromotionAnalysis: {templates: [{templateName: t, clusterScope: true}]}}} | ${CLUSTER_TEMPLATE}
+  {canary: {canaryService: t}} | Service/shop/t
+  {canary: {stableService: t}} | Service/shop/t
+  {canary: {pingPong: {pongService: t}}} | Service/shop/t
+  {canary: {analysis: {templates: [{templateName: t, clusterScope: false}]}}} | ${TEMPLATE}
+  {canary: {steps: [{pause: {}}, {analysis: {templates: [{templateName: t}]}}]}} | ${TEMPLATE}
+  {canary: {steps: [{experiment: {analyses: [{name: other, templateName: t, clusterScope: true}]}}]}} | ${CLUSTER_TEMPLATE}
+  {canary: {trafficRouting: {nginx: {stableIngresses: [t]}}}} | Ingress.networking.k8s.io/shop/t
+  {canary: {trafficRouting: {alb: {ingress: t}}}} | Ingress.networking.k8s.io/shop/t
+  {canary: {trafficRouting: {smi: {rootService: t}}}} | Service/shop/t
+  {canary: {trafficRouting: {istio: {virtualService: {name: t}}}}} | VirtualService.networking.istio.io/shop/t
+  {canary: {trafficRouting: {istio: {virtualServices: [{name: t.v1.mesh.cluster.local}]}}}} | VirtualService.networking.istio.io/mesh/t.v1
+  {canary: {trafficRouting: {istio: {destinationRule: {name: t}}}}} | DestinationRule.networking.istio.io/shop/t
+  {canary: {trafficRouting: {traefik: {weightedTraefikServiceName: t}}}} | TraefikService.traefik.io/shop/t
+  {canary: {trafficRouting: {ambassador: {mappings: [t]}}}} | Mapping.getambassador.io/shop/t
+  {canary: {trafficRouting: {apisix: {route: {name: t}}}}} | ApisixRoute.apisix.apache.org/shop/t
+  {canary: {trafficRouting: {appMesh: {virtualNodeGroup: {stableVirtualNodeRef: {name: t}}}}}} | VirtualNode.appmesh.k8s.aws/shop/t
+`),
+)("a Rollout with the strategy %s comes after %s", (strategy, target = "") => {
+  const rollout = manifest("Rollout.argoproj.io/shop/d", { spec: `{strategy: ${strategy}}` });
+  const others = [...new Set([target, TEMPLATE, CLUSTER_TEMPLATE])].map((id) => manifest(id));
+  expect(edgesOf(rollout, ...others)).toEqual([`${target}@exists`]);
+  expect(edgesOf(rollout)).toEqual([]);
+});
+
+test.each([
+  ["AnalysisTemplate.argoproj.io/shop/d", "{templates: [{templateName: t}]}", TEMPLATE],
+  ["Experiment.argoproj.io/shop/d", "{analyses: [{name: a, templateName: t}]}", TEMPLATE],
+  [
+    "ClusterAnalysisTemplate.argoproj.io/d",
+    "{templates: [{templateName: t, clusterScope: true}]}",
+    CLUSTER_TEMPLATE,
+  ],
+])("%s comes after the template that it includes", (id, spec, target) => {
+  expect(edgesOf(manifest(id, { spec }), manifest(TEMPLATE), manifest(CLUSTER_TEMPLATE))).toEqual([
+    `${target}@exists`,
+  ]);
 });
 
 test("a SealedSecret comes after a Secret that it patches, but not one that it replaces", () => {
