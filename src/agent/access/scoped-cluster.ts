@@ -130,22 +130,39 @@ export class ScopedCluster implements ClusterPort {
     const reason = this.#denyRead(idOfSelection(selection));
     if (reason !== undefined) throw new ClusterError("forbidden", reason);
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
-    await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
-    const whole = this.#mayListAll(selection) ? await this.#tryList(selection) : undefined;
-    if (whole !== undefined && !(whole instanceof ClusterError)) return whole;
+    const { lists, denied } = await this.#listParts(selection, []);
     const known = this.#knownNamespaces();
-    const lists: (readonly JsonObject[])[] = [];
-    let denied = whole;
-    for (const { selection: part } of this.#partsOf(selection)) {
-      const listed = await this.#tryList(part);
-      if (!(listed instanceof ClusterError)) lists.push(listed);
-      // Callers take a list as proof of absence, so every place that the stack is known to use must answer.
-      else if (part.name !== "" || known.has(part.namespace)) throw listed;
-      else denied ??= listed;
-    }
-    if (lists.length === 0 && denied !== undefined) throw denied;
+    // Callers take a list as proof of absence, so every place that the stack is known to use must answer.
+    const fatal = denied.find(
+      ({ part }) => part.name !== "" || (part.namespace !== "" && known.has(part.namespace)),
+    );
+    const refusal = fatal ?? (lists.length === 0 ? denied[0] : undefined);
+    if (refusal !== undefined) throw refusal.error;
     return lists.flat();
   }
+
+  /**
+   * Lists a kind in the whole cluster or, failing that, in those of the stack's namespaces where it is permitted.
+   *
+   * @param more Other namespaces to try.
+   */
+  async listPermitted(
+    selection: Selection,
+    more: readonly string[] = [],
+  ): Promise<{ readonly objects: readonly JsonObject[]; readonly isComplete: boolean }> {
+    const { lists, isComplete } = await this.#listParts(selection, more);
+    return { objects: lists.flat(), isComplete };
+  }
+
+  /** Lists what the member watches show. Generated roles grant a kind only in the namespaces that have it. */
+  readonly permitted: Pick<ClusterPort, "findKind" | "list"> = {
+    findKind: async (kind) => this.findKind(kind),
+    list: async (selection) => {
+      const { lists, denied } = await this.#listParts(selection, []);
+      if (lists.length === 0 && denied[0] !== undefined) throw denied[0].error;
+      return lists.flat();
+    },
+  };
 
   async findKindsOf(labelSelector: string, group?: string): Promise<KindsOf> {
     return this.#cluster.findKindsOf(labelSelector, group, this.#namespaces());
@@ -227,13 +244,22 @@ export class ScopedCluster implements ClusterPort {
     return reason === undefined ? undefined : describeDenial(id, reason);
   }
 
-  async #tryList(selection: Selection): Promise<readonly JsonObject[] | ClusterError> {
-    try {
-      return await this.#cluster.list(selection);
-    } catch (error) {
-      if (error instanceof ClusterError && error.code === "forbidden") return error;
-      throw error;
-    }
+  async #listParts(selection: Selection, more: readonly string[]): Promise<PartLists> {
+    await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
+    const lists: (readonly JsonObject[])[] = [];
+    const denied: PartLists["denied"][number][] = [];
+    const tryList = async (part: Selection): Promise<void> => {
+      try {
+        lists.push(await this.#cluster.list(part));
+      } catch (error) {
+        if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
+        denied.push({ part, error });
+      }
+    };
+    if (this.#mayListAll(selection)) await tryList(selection);
+    if (lists.length > 0) return { lists, denied, isComplete: true };
+    for (const { selection: part } of this.#partsOf(selection, more)) await tryList(part);
+    return { lists, denied, isComplete: false };
   }
 
   #mayListAll(selection: Selection): boolean {
@@ -247,7 +273,7 @@ export class ScopedCluster implements ClusterPort {
     return !(this.#isNamespaced.get(kind) ?? !this.#names.has(kind));
   }
 
-  #partsOf(selection: Selection): readonly Part[] {
+  #partsOf(selection: Selection, more: readonly string[] = []): readonly Part[] {
     const kind = kindKey(idOfSelection(selection));
     if (this.#isClusterScoped(kind)) {
       const names = [...(this.#names.get(kind) ?? [])];
@@ -255,7 +281,7 @@ export class ScopedCluster implements ClusterPort {
         ? []
         : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
     }
-    return this.#namespaces().map((namespace) => ({
+    return this.#namespaces(more).map((namespace) => ({
       selection: { ...selection, namespace },
       isRequired: this.#inGit.get(kind)?.has(namespace) === true,
     }));
@@ -265,8 +291,8 @@ export class ScopedCluster implements ClusterPort {
     return new Set([...this.#recorded, ...[...this.#inGit.values()].flatMap((each) => [...each])]);
   }
 
-  #namespaces(): readonly string[] {
-    return [...new Set([...this.#knownNamespaces(), ...this.#likely])].filter(
+  #namespaces(more: readonly string[] = []): readonly string[] {
+    return [...new Set([...this.#knownNamespaces(), ...this.#likely, ...more])].filter(
       (each) => each !== "" && this.#policy.allowsNamespace(each),
     );
   }
@@ -274,6 +300,13 @@ export class ScopedCluster implements ClusterPort {
   #rescope(): void {
     for (const watch of this.#watches) if (watch instanceof FallbackWatch) watch.rescope();
   }
+}
+
+interface PartLists {
+  readonly lists: readonly (readonly JsonObject[])[];
+  readonly denied: readonly { readonly part: Selection; readonly error: ClusterError }[];
+  /** The cluster-wide list was permitted. */
+  readonly isComplete: boolean;
 }
 
 type RequestOf<Method extends keyof ClusterPort> = Parameters<ClusterPort[Method]>[0];

@@ -255,7 +255,7 @@ export class ClusterCache {
       return true;
     }
     try {
-      return (await listMembers(ports.cluster, rules, kind)).length > 0;
+      return (await listMembers(ports.cluster.permitted, rules, kind)).length > 0;
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       return true;

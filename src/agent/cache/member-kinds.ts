@@ -95,7 +95,7 @@ export class MemberKinds {
   async findGone(): Promise<void> {
     for (const [kind, reason] of this.findUnlisted().unlisted) {
       if (reason !== NOT_SERVED || this.#inGit.includes(kind) || !this.#isDue(kind)) continue;
-      if (await isKindGone(this.#ports.cluster, kind)) {
+      if (await isKindGone(this.#ports.ownCluster, kind)) {
         this.#gone.add(kind);
         continue;
       }
@@ -202,7 +202,7 @@ function allOf(apiVersion: string, kind: string): Selection {
 
 /** The members of one kind, from a fresh LIST. @throws {ClusterError} `unknown-kind` if it is not served. */
 export async function listMembers(
-  cluster: ClusterPort,
+  cluster: Pick<ClusterPort, "findKind" | "list">,
   rules: Parameters<typeof isMember>[1] & Pick<StackRules, "applySetId" | "earlierSets">,
   kindText: string,
 ): Promise<readonly ObjectRef[]> {

@@ -9,12 +9,12 @@ import type { Siblings } from "../siblings/siblings.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import {
-  answerDependents,
   type ClusterQuery,
   type Query,
   type QueryAnswer,
   queryCluster,
 } from "./cluster-queries.ts";
+import { answerDependents } from "./dependents.ts";
 
 /** More reads than this are sent as one batch, which the adapter may answer with a LIST. */
 const SINGLE_READS_MAX = 16;
@@ -27,7 +27,7 @@ const GIT_WAIT_MS = 10_000;
 
 export interface QueryParts {
   readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlier">;
-  readonly state: Pick<StateStore, "memberSets">;
+  readonly state: Pick<StateStore, "memberSets" | "current">;
   readonly siblings: Pick<Siblings, "refresh">;
   readonly requests: SlowRequests;
   readonly cache: Pick<ClusterCache, "relatedOf">;
@@ -181,7 +181,7 @@ export class Queries {
       send: async () => {
         const found = await answerDependents(
           this.#setup,
-          this.#parts.state.memberSets,
+          this.#parts.state,
           queries.map(({ ref }) => ref.id),
         );
         return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));

@@ -18,6 +18,8 @@ const FAMILIES = [
 
 const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 
+export const WORKLOAD_KINDS: readonly string[] = [...WORKLOADS.keys()];
+
 /**
  * The workload family of an object, or `undefined` for any other kind. Decided by group and kind: a custom resource
  * with a `spec.template` need not mean a pod template by it.
