@@ -182,6 +182,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       checkPushAccess(stack.source, surroundingsOf(config, stack, configFolder)),
     createFile: createConfigFile,
     temporaryFolder,
+    sha256,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
     openRenderers: (config, stack) =>

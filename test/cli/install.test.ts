@@ -16,6 +16,7 @@ const TOKEN = "git-t0ken-of-the-test";
 const RBAC = "rbac.authorization.k8s.io/v1";
 
 const WEB = reader("web", "db");
+const NEW_WEB = JSON.parse(JSON.stringify(WEB).replace("web:1.0.0", "web:2.0.0"));
 const INGRESS = {
   apiVersion: "networking.k8s.io/v1",
   kind: "Ingress",
@@ -186,7 +187,7 @@ describeReal("init, check and install", () => {
     }
   });
 
-  test("as the generated account, the agent syncs, restarts and prunes", async () => {
+  test("as the generated account, the agent syncs, restarts, prunes and rolls back", async () => {
     const pod = await preparePod();
     const mark = await auditMark();
     const agent = startLockstep(pod.args, pod);
@@ -206,13 +207,17 @@ describeReal("init, check and install", () => {
       return metadata.annotations["deployment.kubernetes.io/revision"] === "2";
     });
     expect((await kubectl(["-n", place.namespace, "get", "ingress"])).stdout).toBe("");
+    await inSyncAt(await place.commit(manifestFiles(NEW_WEB)));
+    await inSyncAt(await place.commit(manifestFiles(WEB)));
+    const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
+    expect(stacks[0].lints).toMatchObject([{ where: "permissions" }]);
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
     expect((await agent.ended).stderr).not.toMatch(/"level":"(?:warn|error)"/);
-    // The agent tries each list in all namespaces first, and a new stack searches every kind for its objects.
+    // The agent tries each list in all namespaces first, and searches for members and for other stacks by label.
     const denied = (await auditSince(mark, { user: account })).filter(
       ({ code, namespace, verb, uri }) =>
-        code === 403 && !(verb === "list" && (namespace === "" || uri.includes("part-of"))),
+        code === 403 && !(verb === "list" && (namespace === "" || /part-of|applyset/.test(uri))),
     );
     expect(denied.map(briefEntry)).toEqual([]);
     await place.commit(manifestFiles(INGRESS));
@@ -230,6 +235,25 @@ describeReal("init, check and install", () => {
     const { code, stdout } = await run("check -o json");
     expect(JSON.parse(stdout).checks.at(-1)).toMatchObject({ result: "failed", missing });
     expect(code).toBe(1);
+    await apply(roles);
+  });
+
+  test("check fails without escalate, unless the account holds what the role grants", async () => {
+    const roles = installed.filter(({ rules }) => rules !== undefined);
+    async function checkWith(more) {
+      await apply(
+        roles.map((role) => ({
+          ...role,
+          rules: [...role.rules.filter(({ verbs }) => !verbs.includes("escalate")), ...more],
+        })),
+      );
+      return JSON.parse((await run("check -o json")).stdout).checks.at(-1);
+    }
+    expect(await checkWith([])).toMatchObject({
+      result: "failed",
+      missing: [{ rules: [{ resourceNames: ["web"], verbs: ["escalate"] }] }],
+    });
+    expect(await checkWith(ROLE.rules)).toMatchObject({ result: "ok" });
     await apply(roles);
   });
 

@@ -1,10 +1,12 @@
+import { maySee } from "../../core/access/policy.ts";
+import type { Mode } from "../../core/base/mode.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { findDependentKinds, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
 import { findVersionGated } from "../../core/graph/unversioned.ts";
 import { type Permission, RBAC_GROUP } from "../../core/install/rbac.ts";
 import { parentId } from "../../core/inventory/stack-parent.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
-import { type JsonObject, textAt } from "../../core/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import { isBuiltInKind } from "../../core/object/kind-family.ts";
 import {
   apiVersionOf,
@@ -16,7 +18,7 @@ import {
 } from "../../core/object/object-id.ts";
 import type { ResourceNames } from "../../core/object/resource-names.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
-import { modeOf } from "../../core/plan/model/mode.ts";
+import { chooseMode, modeIn } from "../../core/plan/model/mode.ts";
 import { isProtectedKind } from "../../core/plan/policy/keep.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
@@ -25,15 +27,14 @@ import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { findRelated } from "../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import { inputsSecretId } from "../source/input-history.ts";
+import type { Leftovers } from "./orphans.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
 
 /** What decides the permissions of a stack. */
-export interface StackContent {
+export interface StackContent extends Leftovers {
   readonly stack: StackConfig;
   readonly desired: Pick<Desired, "manifests" | "graph">;
-  /** Objects of the stack that are no longer in Git. */
-  readonly leaving: readonly ObjectId[];
 }
 
 /** By `Kind.group`. */
@@ -61,11 +62,16 @@ const SECRET = parseKind("Secret");
 const LEASE = parseKind("Lease.coordination.k8s.io");
 const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 
-/** The permissions for the requests that the agent sends for one stack. Kinds missing from `resources` need none. */
+/**
+ * The permissions for the requests that the agent sends for one stack. Kinds missing from `resources` need none.
+ *
+ * @param others The stacks of the same configuration.
+ */
 export function permissionsOf(
   content: StackContent,
   agent: AgentConfig["agent"],
   resources: Resources,
+  others: readonly StackContent[] = [],
 ): StackPermissions {
   const { stack, desired } = content;
   const references = desired.manifests.flatMap((each) => restartNeeds(each, stack));
@@ -83,6 +89,10 @@ export function permissionsOf(
     ...relatedNeeds(content),
     ...orphanNeeds(content),
     ...dependencyNeeds(content),
+    ...unreadyNeeds(content),
+    ...downgradeNeeds(content),
+    ...tenantDependentNeeds(content, others),
+    ...parameterNeeds(content),
   ];
   if (stack.serviceAccount === undefined) {
     return { agent: expand([...own, ...objects], resources), tenant: [] };
@@ -133,30 +143,35 @@ function stateNeeds(
 }
 
 /** A CRD says whether its kind reports `observedGeneration`. The lists tell a removed API from an unavailable one. */
-function definitionNeeds({ desired }: StackContent, resources: Resources): readonly Need[] {
-  const ids = [
-    ...desired.manifests.map(({ id }) => id),
-    ...desired.graph.edges.map(({ target }) => target),
+function definitionNeeds(
+  { desired, leaving, recordedKinds = [] }: StackContent,
+  resources: Resources,
+): readonly Need[] {
+  const members = [...desired.manifests.map(({ id }) => id), ...leaving];
+  const targets = desired.graph.edges.map(({ target }) => target);
+  const custom = [...members, ...targets].filter(isCustomKind);
+  // Without the lists, a member's kind that is no longer served holds every prune.
+  const isOptional = ![...members, ...recordedKinds.map(parseKind)].some(isCustomKind);
+  if (isOptional && custom.length === 0) return [];
+  return [
+    { ...CRD, verbs: ["list"], isOptional },
+    { ...parseKind("APIService.apiregistration.k8s.io"), verbs: ["list"], isOptional },
+    ...custom.flatMap((id) => {
+      const plural = resources.get(kindKey(id))?.plural;
+      const name = `${plural}.${id.group}`;
+      return plural === undefined ? [] : { ...CRD, name, verbs: ["get"], isOptional: true };
+    }),
   ];
-  return ids
-    .filter((id) => !isBuiltInKind(stubOf(id)))
-    .flatMap((id) => [
-      {
-        ...CRD,
-        name: `${resources.get(kindKey(id))?.plural}.${id.group}`,
-        verbs: ["get"],
-        isOptional: true,
-      },
-      { ...CRD, verbs: ["list"], isOptional: true },
-      { ...parseKind("APIService.apiregistration.k8s.io"), verbs: ["list"], isOptional: true },
-    ]);
+}
+
+function isCustomKind(kind: Kind): boolean {
+  return !isBuiltInKind(stubOf({ ...kind, namespace: "", name: "" }));
 }
 
 /** Observed objects need `create` and `patch` too: RBAC treats a dry run as a write. */
 function objectNeeds(manifest: Manifest, stack: StackConfig): readonly Need[] {
   const { id } = manifest;
-  const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
-  const { mode } = modeOf(manifest, { mode: stack.mode, modes });
+  const mode = modeInStack(id, modeIn(manifest.body), stack);
   const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
   const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
@@ -164,6 +179,11 @@ function objectNeeds(manifest: Manifest, stack: StackConfig): readonly Need[] {
     { ...id, name: isNamed ? id.name : "", verbs: writes },
     { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
   ];
+}
+
+function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): Mode {
+  const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
+  return chooseMode(id, own, { mode: stack.mode, modes }).mode;
 }
 
 /** Hooks and recreation delete objects even when pruning is off. */
@@ -194,7 +214,7 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
   const gated = findVersionGated(desired.graph.edges);
   return desired.manifests.flatMap(({ id, body }): readonly Need[] => {
     if (kindKey(id) === "PersistentVolumeClaim") {
-      return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH, isOptional: true }];
+      return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
     }
     const hasPods = podSelectionOf(body, versionPaths) !== undefined;
     const { sources = [] } = findRelated(body, versionPaths, gated.has(objectKey(id))) ?? {};
@@ -238,19 +258,23 @@ function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig
 }
 
 /**
- * Optional, because an account that holds the permissions of a role may grant them without these verbs.
+ * An account that holds the permissions of a role may grant them without these verbs, which `holdsRole` tests.
  * @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 function grantNeeds({ id, body }: Manifest): readonly Need[] {
   if (id.group !== RBAC_GROUP) return [];
-  if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"], isOptional: true }];
+  if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
   const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
-  return kind && name ? [{ ...id, kind, name, verbs: ["bind"], isOptional: true }] : [];
+  return kind && name ? [{ ...id, kind, name, verbs: ["bind"] }] : [];
 }
 
 /** Without these, installing again right after a commit would take away the permission to prune. */
 function orphanNeeds({ stack, leaving }: StackContent): readonly Need[] {
-  return leaving.flatMap((id) => [...readNeeds(id), { ...id, verbs: deleteVerbs(id, stack) }]);
+  return leaving.flatMap(({ ownMode, ...id }) => {
+    const mode = modeInStack(id, ownMode, stack);
+    const verbs = deleteVerbs(id, { ...stack, mode });
+    return [...readNeeds(id), ...podNeeds(id, stubOf(id)), { ...id, verbs }];
+  });
 }
 
 /** A cluster-scoped object can be watched by name, but then a restarted agent cannot find it as an orphan. */
@@ -269,12 +293,8 @@ function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {
   const targets = desired.graph.edges.filter(
     ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
   );
-  const kinds = new Set(desired.manifests.map(({ id }) => kindKey(id)));
   return [
-    ...targets.flatMap(({ target }) => [
-      { ...target, verbs: READ },
-      ...podNeeds(target, stubOf(target)),
-    ]),
+    ...targets.flatMap(({ target }) => readinessNeeds(target, stack)),
     ...(stack.substitute?.from ?? []).map(({ kind, name, namespace = stack.namespace }) => ({
       group: "",
       kind,
@@ -282,9 +302,84 @@ function dependencyNeeds({ stack, desired }: StackContent): readonly Need[] {
       name,
       verbs: READ,
     })),
-    // Before a downgrade, the agent looks for dependents in the whole cluster.
-    ...[...kinds]
-      .flatMap((kind) => findDependentKinds(kind, stack.associations))
-      .map((kind) => ({ ...parseKind(kind), verbs: ["list"], isOptional: true })),
   ];
+}
+
+/** An unready custom resource holds a prune until the pods show that they do not use the orphan. */
+function unreadyNeeds({ desired, leaving }: StackContent): readonly Need[] {
+  const ids = desired.manifests.map(({ id }) => id);
+  if (!ids.some(isCustomKind)) return [];
+  const namespaces = new Set([...ids, ...leaving].map(({ namespace }) => namespace));
+  namespaces.delete("");
+  return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
+}
+
+/** A downgrade waits until the kinds that can refer to its object are read in each namespace of the stack. */
+function downgradeNeeds({ stack, desired, leaving }: StackContent): readonly Need[] {
+  const ids = desired.manifests.map(({ id }) => id);
+  const used = new Set([...ids, ...leaving].map(({ namespace }) => namespace || stack.namespace));
+  const allowed = stack.allow?.namespaces ?? [];
+  return [...new Set(ids.map(kindKey))]
+    .flatMap((kind) => findDependentKinds(kind, stack.associations))
+    .map((kind) => ({ ...parseKind(kind), verbs: READ }))
+    .flatMap((need) => [
+      ...[...used].map((namespace) => ({ ...need, namespace })),
+      ...(allowed.length > 0 ? allowed : [""]).map((namespace) => ({
+        ...need,
+        namespace,
+        isOptional: true,
+      })),
+    ]);
+}
+
+/** A stack reads its dependents in other stacks with its own identity, even if those stacks are tenants. */
+function tenantDependentNeeds(
+  { stack, desired }: StackContent,
+  others: readonly StackContent[],
+): readonly Need[] {
+  const tenants = others.filter(
+    ({ stack: other }) =>
+      other.serviceAccount !== undefined && other.name !== stack.name && maySee(stack, other),
+  );
+  if (tenants.length === 0) return [];
+  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  return tenants
+    .flatMap((each) => each.desired.graph.edges)
+    .filter(({ informational, target }) => !informational && inGit.has(objectKey(target)))
+    .flatMap(({ dependent }) => readinessNeeds(dependent, stack));
+}
+
+/** For an object outside the stack. */
+function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly Need[] {
+  const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
+  return [
+    { ...id, verbs: READ },
+    ...podNeeds(id, stubOf(id)),
+    ...(hasPods ? watchNeeds(id, [parseKind("Pod")]) : []),
+  ];
+}
+
+/**
+ * The API server lets only those write an admission policy or its binding who may read its parameters. For a policy it asks about
+ * the literal name `*`, which grants no real object.
+ * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
+ */
+function parameterNeeds({ desired }: StackContent): readonly Need[] {
+  const all = desired.manifests.filter(({ id }) => id.group === "admissionregistration.k8s.io");
+  return all.flatMap(({ id, body }): readonly Need[] => {
+    const kind = textAt(body, "spec", "paramKind", "kind");
+    if (kind === undefined) return [];
+    const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");
+    const refs = all
+      .filter((each) => each.id.kind === `${id.kind}Binding`)
+      .filter((each) => textAt(each.body, "spec", "policyName") === id.name)
+      .flatMap((each) => objectAt(each.body, "spec", "paramRef") ?? []);
+    return [
+      { group, kind, name: "*", verbs: ["get"] },
+      ...refs.map((ref) => {
+        const [namespace = "", name = ""] = [textAt(ref, "namespace"), textAt(ref, "name")];
+        return { group, kind, namespace, name, verbs: [name === "" ? "list" : "get"] };
+      }),
+    ];
+  });
 }

@@ -74,6 +74,8 @@ export interface Outside {
   /** Removed when the process exits. */
   readonly temporaryFolder: () => Promise<string>;
   readonly isInPod: boolean;
+  /** SHA-256 of a text in base64url without padding. */
+  readonly sha256: (text: string) => string;
   readonly version: string;
   readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
   /** A folder of the working tree in place of a repository, opened anew at each call; or what is wrong with its name. */

@@ -1,4 +1,5 @@
 import { stringify } from "yaml";
+import { holdsRole } from "../../../agent/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/install/permissions.ts";
 import { AgentError } from "../../../core/base/errors.ts";
 import { countText, shortCommit } from "../../../core/base/text.ts";
@@ -132,7 +133,7 @@ async function checkPermissions(
   const resources = await findResources(contents, inspector, outside);
   const needs = contents.map((each) => ({
     stack: each.stack,
-    ...permissionsOf(each, config.agent, resources),
+    ...permissionsOf(each, config.agent, resources, contents),
   }));
   const findings = [
     await attempt({ check: "permissions" }, async () => {
@@ -142,6 +143,7 @@ async function checkPermissions(
       return review(
         needs.flatMap(({ agent }) => agent),
         user,
+        contents,
         inspector,
       );
     }),
@@ -151,7 +153,7 @@ async function checkPermissions(
     if (serviceAccount === undefined) continue;
     findings.push(
       await attempt({ check: "permissions", stack: name }, async () =>
-        review(tenant, userOf(serviceAccount), inspector),
+        review(tenant, userOf(serviceAccount), contents, inspector),
       ),
     );
   }
@@ -179,10 +181,18 @@ function userOf(account: { readonly namespace: string; readonly name: string }):
 async function review(
   permissions: readonly Permission[],
   user: string | undefined,
+  contents: readonly StackContent[],
   inspector: ClusterInspector,
 ): Promise<Verdict> {
   const needed = minimalPermissions(permissions);
-  const answers = await Promise.all(needed.map(async (each) => inspector.isAllowed(each, user)));
+  const manifests = contents.flatMap(({ desired }) => desired.manifests);
+  const answers = await Promise.all(
+    needed.map(
+      async (each) =>
+        (await inspector.isAllowed(each, user)) ||
+        (["escalate", "bind"].includes(each.verb) && holdsRole(each, user, manifests, inspector)),
+    ),
+  );
   const denied = needed.filter((_, index) => answers[index] !== true);
   const who = user ?? "the current user";
   if (denied.length === 0) return ok(`${who} has all ${needed.length} permissions`);

@@ -47,7 +47,7 @@ export async function printInstall(
   const contents = surveys.flatMap((each) => (each.ok ? [each.value] : []));
   const resources = await findResources(contents, inspector, outside);
   const permissions = contents.flatMap(
-    (each) => permissionsOf(each, config.agent, resources).agent,
+    (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );
   const install: Installation = {
     ...podConfigOf(text.value ?? "", config),

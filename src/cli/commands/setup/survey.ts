@@ -1,16 +1,10 @@
+import { findOrphans } from "../../../agent/install/orphans.ts";
 import type { Resources, StackContent } from "../../../agent/install/permissions.ts";
 import type { Parsed } from "../../../core/base/problem.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { parentId, readParent } from "../../../core/inventory/stack-parent.ts";
-import { readStatus } from "../../../core/inventory/status-text.ts";
 import type { Manifest } from "../../../core/manifest/manifest.ts";
 import { textAt, valueAt } from "../../../core/object/json.ts";
-import {
-  kindKey,
-  type ObjectId,
-  objectKey,
-  parseObjectId,
-} from "../../../core/object/object-id.ts";
+import { kindKey, type ObjectId } from "../../../core/object/object-id.ts";
 import type { ResourceNames } from "../../../core/object/resource-names.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
@@ -36,20 +30,10 @@ export async function surveyStack(
   const { cluster } = await outside.inspect(config);
   const checked = await checkOutForCluster(stack, config, outside);
   if (!checked.ok) return checked;
-  const refs = [stack.name, ...stack.renamedFrom].map((name) => ({
-    id: parentId(name, config.agent.namespace),
-    apiVersion: "v1",
-  }));
-  const states = [...(await cluster.readMany(refs)).values()].flatMap((each) =>
-    each.kind === "present" ? [readParent(each.object)] : [],
-  );
   const { desired } = checked.value;
-  const inGit = new Set<string>(desired.manifests.map(({ id }) => objectKey(id)));
-  const leaving = states
-    .flatMap(({ status }) => readStatus(status) ?? [])
-    .flatMap(({ objects, orphans }) => [...objects, ...orphans])
-    .flatMap(({ id }) => (inGit.has(id) ? [] : (parseObjectId(id) ?? [])));
-  return { ok: true, value: { stack, desired, leaving } };
+  const options = { agent: config.agent, cluster, sha256: outside.sha256 };
+  const leftovers = await findOrphans(stack, desired, options);
+  return { ok: true, value: { stack, desired, ...leftovers } };
 }
 
 /** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */

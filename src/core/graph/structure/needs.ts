@@ -42,6 +42,8 @@ const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Need[]> = n
   ["StatefulSet.apps", ofStatefulSet],
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
+  ["ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
+  ["MutatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
   ["APIService.apiregistration.k8s.io", ofApiService],
 ]);
 
@@ -116,6 +118,12 @@ function ofWebhooks({ body }: GraphObject): readonly Need[] {
   return listAt(body, "webhooks")
     .filter((webhook) => (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail")
     .flatMap((webhook) => readyService(objectAt(webhook, "clientConfig", "service")));
+}
+
+/** Until its policy exists, the API server accepts a binding with parameters only from a user who may read every kind. */
+function ofPolicyBinding({ id, body }: GraphObject): readonly Need[] {
+  if (objectAt(body, "spec", "paramRef") === undefined) return [];
+  return need({ ...id, kind: id.kind.replace(/Binding$/, "") }, textAt(body, "spec", "policyName"));
 }
 
 function ofApiService({ body }: GraphObject): readonly Need[] {

@@ -4,17 +4,24 @@ import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { minimalPermissions } from "../../../../src/core/install/rbac.ts";
 import { parseKind, parseObjectId } from "../../../../src/core/object/object-id.ts";
 
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+const KIBANA = "Kibana.kibana.k8s.elastic.co";
+const LOGS = ["Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs"];
 const KINDS =
-  "ConfigMap Secret Pod PersistentVolumeClaim Namespace Deployment.apps ReplicaSet.apps Pod.*";
+  "ConfigMap Secret Pod PersistentVolumeClaim Namespace Deployment.apps ReplicaSet.apps Pod.* " +
+  `${CRD} ${KIBANA}`;
 const RESOURCES = new Map(
   KINDS.split(" ").map((key) => [
     key,
-    { plural: `${parseKind(key).kind.toLowerCase()}s`, isNamespaced: key !== "Namespace" },
+    {
+      plural: `${parseKind(key).kind.toLowerCase()}s`,
+      isNamespaced: !["Namespace", CRD].includes(key),
+    },
   ]),
 );
 
-/** As `verb namespace/resource/name`. */
-function granted({ settings = {}, inGit = [], targets = [], leaving = [] }) {
+/** As `verb namespace/resource/name`, with `?` after an optional one. */
+function granted({ settings = {}, inGit = [], targets = [], leaving = [], ...more }) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
   const text = JSON.stringify({
     cluster: { name: "a", connect: "in-cluster" },
@@ -32,10 +39,20 @@ function granted({ settings = {}, inGit = [], targets = [], leaving = [] }) {
   const content = {
     stack: config.stacks[0],
     desired,
-    leaving: leaving.map(parseObjectId),
+    leaving: leaving.map((each) => ({ ...parseObjectId(each), ownMode: more.ownMode })),
+    recordedKinds: more.recordedKinds,
   };
-  return minimalPermissions(permissionsOf(content, config.agent, RESOURCES).agent).map(
-    ({ verb, namespace, resource, name }) => `${verb} ${namespace}/${resource}/${name}`,
+  const edges = (more.tenantEdges ?? []).map(([dependent, target]) => ({
+    dependent: parseObjectId(dependent),
+    target: parseObjectId(target),
+  }));
+  const tenant = {
+    stack: { name: "bank", serviceAccount: { namespace: "bank", name: "deployer" } },
+    desired: { graph: { edges } },
+  };
+  return minimalPermissions(permissionsOf(content, config.agent, RESOURCES, [tenant]).agent).map(
+    ({ verb, namespace, resource, name, isOptional }) =>
+      `${verb} ${namespace}/${resource}/${name}${isOptional ? "?" : ""}`,
   );
 }
 
@@ -83,7 +100,33 @@ test.each([
     "patch own/configmaps/lockstep-shop",
     "get shop/pods/",
   ],
+  [
+    { leaving: ["Secret/old/db"], ownMode: "enforce", settings: { mode: "observe" } },
+    "delete old/secrets/db",
+    "delete old/secrets/",
+  ],
+  [{ inGit: LOGS }, "get shop/kibanas/", "delete shop/kibanas/"],
+  [{ inGit: LOGS }, "watch /kibanas/?", "patch shop/kibanas/"],
+  [
+    { inGit: LOGS, settings: { allow: { namespaces: ["shop", "ui"] } } },
+    "list ui/kibanas/?",
+    "list /kibanas/",
+  ],
+  [{ leaving: LOGS }, "list /customresourcedefinitions/", "get /customresourcedefinitions/"],
+  [{ recordedKinds: [KIBANA] }, "list /customresourcedefinitions/", "list shop/kibanas/"],
+  [
+    {
+      inGit: ["Secret/shop/db"],
+      tenantEdges: [
+        ["Deployment.apps/bank/api", "Secret/shop/db"],
+        ["Deployment.apps/bank/other", "Secret/bank/db"],
+      ],
+    },
+    "get bank/deployments/api",
+    "get bank/deployments/other",
+  ],
 ])("%j may %s, but not %s", (stack, allowed, denied) => {
   expect(granted(stack)).toContain(allowed);
   expect(granted(stack)).not.toContain(denied);
+  expect(granted(stack)).not.toContain(`${denied}?`);
 });

@@ -1,0 +1,99 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import type { Mode } from "../../core/base/mode.ts";
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { ANY_KIND, applySetId } from "../../core/inventory/apply-set.ts";
+import { isMember } from "../../core/inventory/membership.ts";
+import { parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import { readStatus } from "../../core/inventory/status-text.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import { idOf } from "../../core/object/live-object.ts";
+import {
+  apiVersionOf,
+  type ObjectId,
+  objectKey,
+  parseKind,
+  parseObjectId,
+} from "../../core/object/object-id.ts";
+import type { Desired } from "../../core/plan/model/look.ts";
+import { modeIn } from "../../core/plan/model/mode.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { memberLabel } from "../runtime/selections.ts";
+
+/** An object of a stack that is no longer in Git. */
+interface Orphan extends ObjectId {
+  /** From its annotation. */
+  readonly ownMode?: Mode | undefined;
+}
+
+/** What the cluster holds of a stack besides the objects in Git. */
+export interface Leftovers {
+  readonly leaving: readonly Orphan[];
+  /** The kinds in the inventory. */
+  readonly recordedKinds?: readonly string[];
+}
+
+interface Options {
+  readonly agent: AgentConfig["agent"];
+  readonly cluster: ClusterPort;
+  readonly sha256: (text: string) => string;
+}
+
+/**
+ * Finds a stack's orphans without running it. The stored status can be late or lost, and that of a large stack leaves objects out,
+ * so members are listed too. @throws {ClusterError}
+ */
+export async function findOrphans(
+  stack: StackConfig,
+  { manifests }: Pick<Desired, "manifests">,
+  { agent, cluster, sha256 }: Options,
+): Promise<Leftovers> {
+  const ids = [stack.name, ...stack.renamedFrom].map((name) => parentId(name, agent.namespace));
+  const seen = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
+  const states = [...seen.values()].flatMap((each) =>
+    each.kind === "present" ? [readParent(each.object)] : [],
+  );
+  const inStatus = states
+    .flatMap(({ status }) => readStatus(status) ?? [])
+    .flatMap(({ objects, orphans }) => [...objects, ...orphans])
+    .flatMap(({ id }) => parseObjectId(id) ?? []);
+  const [own = "", ...earlier] = ids.map((id) => applySetId(id, sha256));
+  const label = memberLabel(own, ...earlier);
+  const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
+  const kinds = states.length > 0 ? recordedKinds : (await cluster.findKindsOf(label)).kinds;
+  const lists = await Promise.all(kinds.map(async (kind) => listKind(kind, label, cluster)));
+  // A member can be forged, and one in an unrelated namespace must not widen the roles.
+  const namespaces = new Set([
+    "",
+    agent.namespace,
+    stack.namespace,
+    ...manifests.map(({ id }) => id.namespace),
+    ...states.flatMap(({ scope }) => scope.namespaces),
+  ]);
+  const { name: manager, renamedFrom } = agent;
+  const owner = { applySetId: own, earlierSets: new Set(earlier), manager, renamedFrom };
+  const listed = lists
+    .flat()
+    .filter((live) => namespaces.has(idOf(live).namespace) && isMember(live, owner))
+    .map((live) => ({ ...idOf(live), ownMode: modeIn(live) }));
+  const members = new Map([...inStatus, ...listed].map((each) => [objectKey(each), each]));
+  for (const { id } of manifests) members.delete(objectKey(id));
+  return { leaving: [...members.values()], recordedKinds };
+}
+
+/** Empty if the list fails, as it does for `check` in the agent's pod. The stored status still counts. */
+async function listKind(
+  text: string,
+  labelSelector: string,
+  cluster: ClusterPort,
+): Promise<readonly JsonObject[]> {
+  const { group, kind } = parseKind(text);
+  try {
+    const served = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
+    if (served === undefined) return [];
+    const apiVersion = apiVersionOf(served);
+    return await cluster.list({ apiVersion, kind, namespace: "", name: "", labelSelector });
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return [];
+  }
+}
