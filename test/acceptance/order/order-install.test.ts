@@ -10,9 +10,11 @@ import { passes, passUntil } from "../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../support/stack/test-stack.ts";
 import { untilSeen } from "../../support/stack/until-seen.ts";
 
+const asAdminBecause = "the agent creates the namespace, which install would do for its roles";
+
 describeReal("the first install", () => {
   test("O18: kinds and namespace come before what needs them, and no dependent before its target says its version", async () => {
-    const stack = await openTestStack();
+    const stack = await openTestStack({ asAdminBecause });
     const product = makeNewProduct("1.4.0");
     const { database, app, es, kibana } = product;
     const mark = await auditMark();
@@ -44,7 +46,7 @@ describeReal("the first install", () => {
   });
 
   test("O18: the running agent makes all of it by itself, and asks the server for nothing that is not there yet", async () => {
-    const stack = await openTestStack();
+    const stack = await openTestStack({ asAdminBecause });
     const product = makeNewProduct("1.4.0");
     const mark = await auditMark();
     await stack.commit(product.files);

@@ -18,9 +18,11 @@ const SKY = settings("sky", { day: "blue", night: "black" });
 const PART_OF = "applyset.kubernetes.io/part-of";
 const STACK = "lockstep.dev/stack";
 
+const asAdminBecause = "lockstep release runs with the credentials of its user";
+
 /** A stack that has synced `sky`, with an entry of somebody who may be there. */
 async function openSky(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
-  const stack = await openTestStack();
+  const stack = await openTestStack({ asAdminBecause });
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
   const target = targetIn(stack.namespace, SKY);
@@ -176,7 +178,7 @@ describeReal("A second writer between two requests of a release", () => {
 
 describeReal("What a stack leaves in the agent's namespace", () => {
   test("F15: the parents of its present and earlier names and its Lease go, what others have under such names stays", async () => {
-    const before = await openTestStack();
+    const before = await openTestStack({ asAdminBecause });
     await before.commit(manifestFiles(SKY));
     await before.sync();
     const { name, agentNamespace: namespace } = before;

@@ -162,7 +162,8 @@ describeReal("Prune after the parent was lost", () => {
     expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeUndefined();
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeDefined();
     expect(await namedKinds(later)).toContain("Secret");
-    const last = await openTestStack({ like: stack });
+    const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
+    const last = await openTestStack({ like: stack, asAdminBecause });
     expect(await last.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeUndefined();
     expect(await namedKinds(last)).toEqual(["ConfigMap"]);
@@ -174,7 +175,8 @@ describeReal("Prune after the parent was lost", () => {
     await loseParent(stack);
     await drop(stack, DROPPED);
     const mark = await auditMark();
-    const later = await openTestStack({ like: stack });
+    const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
+    const later = await openTestStack({ like: stack, asAdminBecause });
     const held = await passUntil(later, "it is held", ({ orphans }) => orphans.length > 0);
     expect(held.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
       `hold ${idIn(stack.namespace, DROPPED)}`,

@@ -43,6 +43,7 @@ async function openBoth(
   async function open(): Promise<TestStack> {
     const stack = await openTestStack({
       agentNamespace,
+      asAdminBecause: "the agent creates its own namespace, which install would do",
       config: [SHORT_WINDOW],
       wrapCluster: (cluster) =>
         interpose(cluster, {

@@ -40,6 +40,9 @@ export async function startAgent(
   await access(PROGRAM).catch(() => {
     throw new Error("there is no dist/main.js: run npm run build first");
   });
+  // Rendering the tip installs its roles. The process keeps them for later commits.
+  await stack.stack.source.fetch();
+  await stack.stack.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));
   const config = join(folder, "agent.config.yaml");
   async function configure(written: readonly string[]): Promise<void> {

@@ -11,13 +11,16 @@ import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { makeSetup } from "../../../src/agent/runtime/setup.ts";
 import type { StackRegistry } from "../../../src/agent/siblings/registry.ts";
+import { checkOut } from "../../../src/agent/source/checkout.ts";
 import { Memos } from "../../../src/core/base/memoize.ts";
+import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { pathWith } from "../../real/programs.ts";
+import type { Installation } from "./installation.ts";
 
 /** How the stack reaches the repository that the test commits to. */
 export interface WrittenSource {
@@ -50,12 +53,15 @@ export interface StackConnection {
   readonly family: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
+  /** Updates the roles for each commit that renders, before the agent acts on it. */
+  readonly installation?: Installation | undefined;
 }
 
 /** Joins the real agent code to a real server and a real repository, as `main.ts` does; knows no test runner. */
 export function connectStack(to: StackConnection): {
   readonly stack: Reconciler;
   readonly lease: LeasePort;
+  readonly config: AgentConfig;
 } {
   const text = [
     `cluster: { name: ${to.clusterName ?? "test"}, connect: kubeconfig }`,
@@ -133,6 +139,15 @@ export function connectStack(to: StackConnection): {
         openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
     }),
     to.family,
+    {
+      async checkOut(commit, options) {
+        const result = await checkOut(commit, options);
+        if (result.ok) {
+          await to.installation?.install(config.agent, stackConfig, result.value.desired);
+        }
+        return result;
+      },
+    },
   );
-  return { stack, lease };
+  return { stack, lease, config };
 }

@@ -20,6 +20,7 @@ import { commitFiles, type Files, makeRepository } from "../git/git-repository.t
 import { eventually } from "../runner/eventually.ts";
 import { realClock } from "../time/real-clock.ts";
 import { connectStack, type WrittenSource } from "./connect-stack.ts";
+import { createAgentAccount, installationOf } from "./installation.ts";
 
 /** Registers what is to be done when the test has ended. A concurrent test has to bring that of its own context. */
 export type WhenDone = (end: () => Promise<void>) => void;
@@ -28,7 +29,10 @@ export interface TestStackOptions {
   readonly whenDone?: WhenDone;
   /** Of a stack opened before: the same cluster objects and repository, as after a restart of the agent. */
   readonly like?: TestStack;
+  /** A user with roles that the test wrote, in place of the generated ServiceAccount. */
   readonly user?: TestUser;
+  /** Why the stack must run as a cluster administrator, in place of the generated ServiceAccount. */
+  readonly asAdminBecause?: string;
   readonly namespace?: string;
   /** The folder of the bare repository that `commit` writes to; by default it is the stack's source, too. */
   readonly repository?: string;
@@ -57,7 +61,10 @@ export interface TestStackOptions {
   readonly wrapCluster?: (cluster: ClusterPort) => ClusterPort;
 }
 
-/** One stack of the real agent code on the real server, with a repository, a namespace and a user of its own. */
+/**
+ * One stack of the real agent code on the real server, with its own repository, namespace and ServiceAccount. The account has the
+ * roles that `lockstep install` generates for the newest commit that the stack has rendered.
+ */
 export interface TestStack {
   readonly name: string;
   readonly namespace: string;
@@ -89,8 +96,10 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   const place = await choosePlace(options, folder);
   const { repository, user } = place;
   const logged: string[] = [];
-  const { stack, lease } = connectStack({
+  const installation = installationOf(user);
+  const { stack, lease, config } = connectStack({
     ...place,
+    installation,
     clusterName: options.clusterName,
     clock: options.clock ?? realClock,
     kubeconfig: user.kubeconfig,
@@ -115,6 +124,11 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     await stack.setup.ports.cluster.close();
     await rm(folder, { recursive: true, force: true });
   });
+  if (installation !== undefined) {
+    await installation.install(config.agent, stack.setup.config);
+    // Generated roles always give the note about cluster-wide lists. test/cli/install.test.ts asserts it.
+    stack.setup.ports.cluster.findLints = () => [];
+  }
   return {
     ...place,
     stack,
@@ -166,17 +180,19 @@ type Place = Pick<
 
 /** What is told stays as told; of a stack opened before all but the user is the same; the rest is new. */
 async function choosePlace(options: TestStackOptions, folder: string): Promise<Place> {
-  const { like, user } = options;
+  const { like, asAdminBecause } = options;
+  const user = asAdminBecause === undefined ? options.user : await takeUser();
   const told: Partial<Place> = { ...options, ...like, ...(user === undefined ? {} : { user }) };
   const suffix = randomBytes(4).toString("hex");
   const repository = told.repository ?? (await makeRepository(join(folder, "repository.git")));
+  const agentNamespace = told.agentNamespace ?? `agent-${suffix}`;
   return {
     name: told.name ?? `s-${suffix}`,
     namespace: told.namespace ?? (await freshNamespace()),
-    agentNamespace: told.agentNamespace ?? `agent-${suffix}`,
+    agentNamespace,
     repository,
     source: told.source ?? { url: repository },
-    user: told.user ?? (await takeUser()),
+    user: told.user ?? (await createAgentAccount(agentNamespace)),
   };
 }
 

@@ -1,0 +1,178 @@
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { sha256 } from "../../../src/adapters/digest/digests.ts";
+import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
+import { findOrphans } from "../../../src/agent/install/orphans.ts";
+import { permissionsOf, type StackContent } from "../../../src/agent/install/permissions.ts";
+import { findResources } from "../../../src/cli/commands/setup/survey.ts";
+import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
+import { installManifests } from "../../../src/core/install/manifests.ts";
+import {
+  minimalPermissions,
+  type Permission,
+  RBAC_GROUP,
+  rulesByNamespace,
+} from "../../../src/core/install/rbac.ts";
+import { type JsonObject, textAt, valueAt } from "../../../src/core/object/json.ts";
+import type { ClusterInspector } from "../../../src/ports/inspector.ts";
+import { writeKubeconfig } from "../../real/write-kubeconfig.ts";
+import { KubeRefusal } from "../cluster/kube-client.ts";
+import { admin, realCluster, type TestUser } from "../cluster/real-cluster.ts";
+import { eventually } from "../runner/eventually.ts";
+import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
+
+type Desired = StackContent["desired"];
+
+const NOTHING = { desired: { manifests: [], graph: { edges: [] } }, leaving: [] };
+
+/** By the agent's namespace. */
+const installations = new Map<string, Installation>();
+
+let inspector: ClusterInspector | undefined;
+
+/** A new ServiceAccount of the agent in that namespace. Each stack gets one, so that its requests stand apart in the audit log. */
+export async function createAgentAccount(namespace: string): Promise<TestUser> {
+  if (!installations.has(namespace)) installations.set(namespace, new Installation(namespace));
+  const name = `lockstep-${randomBytes(4).toString("hex")}`;
+  await createNamespace(namespace);
+  await admin().create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace } });
+  const { body } = await admin().request({
+    method: "POST",
+    path: `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`,
+    body: { spec: { expirationSeconds: 86_400 } },
+  });
+  const token = textAt(body, "status", "token") ?? "";
+  const { folder, url, ca } = realCluster();
+  const kubeconfig = await writeKubeconfig(join(folder, `${name}.kubeconfig`), { url, ca, token });
+  return { name: `system:serviceaccount:${namespace}:${name}`, token, kubeconfig };
+}
+
+/** `undefined` for a user that does not come from `createAgentAccount`. */
+export function installationOf({ name }: TestUser): Installation | undefined {
+  return installations.get(name.split(":")[2] ?? "");
+}
+
+/** Keeps an agent's roles as `lockstep install | kubectl apply -f -` would, and binds them to all its accounts. */
+export class Installation {
+  readonly #namespace: string;
+  /** By configuration, because a test may run one stack in several modes at once. */
+  readonly #stacks = new Map<string, StackConfig>();
+  /** The newest commit of each stack, by name. */
+  readonly #contents = new Map<string, StackContent>();
+  #granted: ReadonlySet<string> = new Set();
+  #queue = Promise.resolve();
+
+  constructor(namespace: string) {
+    this.#namespace = namespace;
+  }
+
+  /** Grants what the stack needs at a commit, and revokes what it no longer needs. Without a commit it only adds. */
+  async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
+    const turn = this.#queue.then(async () => this.#install(agent, stack, desired));
+    this.#queue = turn.catch(() => undefined);
+    await turn;
+  }
+
+  async #install(
+    agent: AgentConfig["agent"],
+    stack: StackConfig,
+    rendered: Desired | undefined,
+  ): Promise<void> {
+    const key = JSON.stringify(stack);
+    if (rendered === undefined && this.#stacks.has(key)) return;
+    const reader = openInspector();
+    // Tests add CRDs.
+    await reader.cluster.readCapabilities(true);
+    const desired = rendered ?? NOTHING.desired;
+    const options = { agent, cluster: reader.cluster, sha256 };
+    // A stack's first commit has no orphans, and the search would list every kind.
+    const isFirst = ![stack.name, ...stack.renamedFrom].some((name) => this.#contents.has(name));
+    const leftovers =
+      rendered && !isFirst ? await findOrphans(stack, desired, options) : { leaving: [] };
+    const content = { stack, desired, ...leftovers };
+    if (rendered) this.#contents.set(stack.name, content);
+    const contents = [content, ...this.#contents.values()];
+    const resources = await findResources(contents, reader, { log: SILENT_LOG });
+    this.#stacks.set(key, stack);
+    const permissions = [...this.#stacks.values()].flatMap((each) => {
+      const latest = { ...(this.#contents.get(each.name) ?? NOTHING), stack: each };
+      return permissionsOf(latest, agent, resources, contents).agent;
+    });
+    await this.#grant(permissions);
+  }
+
+  async #grant(permissions: readonly Permission[]): Promise<void> {
+    const wanted = minimalPermissions(permissions.map((each) => ({ ...each, isOptional: false })));
+    const added = wanted.filter((each) => !this.#granted.has(JSON.stringify(each)));
+    if (added.length === 0 && wanted.length === this.#granted.size) return;
+    this.#granted = new Set(wanted.map((each) => JSON.stringify(each)));
+    await Promise.all(
+      [...rulesByNamespace(wanted)].map(async ([scope, rules]) => {
+        if (scope !== "" && !(await createNamespace(scope))) return;
+        await this.#applyRole(scope, rules);
+        const sample = added.find(({ namespace }) => namespace === scope);
+        if (sample === undefined) return;
+        await eventually("the new role is in effect", async () => this.#isAllowed(sample));
+      }),
+    );
+  }
+
+  async #applyRole(scope: string, rules: readonly JsonObject[]): Promise<void> {
+    const [role = {}, binding = {}] = installManifests({
+      name: "lockstep",
+      namespace: this.#namespace,
+      rules: new Map([[scope, rules]]),
+      image: "",
+      config: {},
+      credentials: [],
+    }).filter((each) => each["apiVersion"] === `${RBAC_GROUP}/v1`);
+    const subjects = [{ apiGroup: RBAC_GROUP, kind: "Group", name: this.#group }];
+    await Promise.all(
+      [role, { ...binding, subjects }].map(async (each) =>
+        admin().apply(each, { as: "installer", force: true }),
+      ),
+    );
+  }
+
+  get #group(): string {
+    return `system:serviceaccounts:${this.#namespace}`;
+  }
+
+  async #isAllowed({ namespace, group, resource, name, verb }: Permission): Promise<boolean> {
+    const resourceAttributes = { namespace, group, resource, name, verb };
+    const { body } = await admin().request({
+      method: "POST",
+      path: "/apis/authorization.k8s.io/v1/subjectaccessreviews",
+      body: { spec: { groups: [this.#group], resourceAttributes } },
+    });
+    return valueAt(body, "status", "allowed") === true;
+  }
+}
+
+/** @returns whether roles can be created in it. */
+async function createNamespace(name: string): Promise<boolean> {
+  const live = await admin().find({ apiVersion: "v1", kind: "Namespace", name });
+  if (live !== undefined) return textAt(live, "status", "phase") !== "Terminating";
+  try {
+    await admin().create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
+    return true;
+  } catch (error) {
+    if (!(error instanceof KubeRefusal)) throw error;
+    return error.status === 409;
+  }
+}
+
+/** The administrator's connection, which lasts as long as the control plane. */
+function openInspector(): ClusterInspector {
+  inspector ??= connectKubernetes({
+    credentials: { kind: "kubeconfig", files: [realCluster().kubeconfig], context: undefined },
+    manager: "installer",
+    namespace: "default",
+    holder: "installer",
+    userAgent: "installer/test",
+    concurrency: 16,
+    log: SILENT_LOG,
+    clock: SYSTEM_CLOCK,
+  }).inspector;
+  return inspector;
+}
