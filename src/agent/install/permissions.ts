@@ -20,12 +20,15 @@ import type { ResourceNames } from "../../core/object/resource-names.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { chooseMode, modeIn } from "../../core/plan/model/mode.ts";
 import { isProtectedKind } from "../../core/plan/policy/keep.ts";
+import { USED_BY_PODS } from "../../core/plan/prune/pod-use.ts";
 import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import { findRelated } from "../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
+import { POD_CONTROLLERS } from "../planning/pod-users.ts";
+import { kindKeyOf } from "../runtime/selections.ts";
 import { inputsSecretId } from "../source/input-history.ts";
 import type { Leftovers } from "./orphans.ts";
 
@@ -90,6 +93,7 @@ export function permissionsOf(
     ...orphanNeeds(content),
     ...dependencyNeeds(content),
     ...unreadyNeeds(content),
+    ...podUserNeeds(content),
     ...downgradeNeeds(content),
     ...tenantDependentNeeds(content, others),
     ...parameterNeeds(content),
@@ -312,6 +316,18 @@ function unreadyNeeds({ desired, leaving }: StackContent): readonly Need[] {
   const namespaces = new Set([...ids, ...leaving].map(({ namespace }) => namespace));
   namespaces.delete("");
   return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
+}
+
+/** Before a prune, the agent asks whether any pod uses the object. Without these, it goes by the stack's own rollouts. */
+function podUserNeeds({ stack, desired, leaving }: StackContent): readonly Need[] {
+  if (!stack.prune.isEnabled) return [];
+  const used = [...desired.manifests.map(({ id }) => id), ...leaving].filter((id) =>
+    USED_BY_PODS.has(kindKey(id)),
+  );
+  const kinds = ["Pod", ...POD_CONTROLLERS.map(kindKeyOf)].map(parseKind);
+  return [...new Set(used.map(({ namespace }) => namespace))].flatMap((namespace) =>
+    kinds.map((kind) => ({ ...kind, namespace, verbs: ["list"], isOptional: true })),
+  );
 }
 
 /** A downgrade waits until the kinds that can refer to its object are read in each namespace of the stack. */

@@ -27,6 +27,7 @@ import { type ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
 import { listRelated } from "../cache/related.ts";
 import { podSelection } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
+import { listPodsAndControllers } from "./pod-users.ts";
 
 export type QueryAnswer = { readonly object: ObjectKey } & (
   | { readonly ask: "object"; readonly value: Sighting; readonly reading?: RolloutReading }
@@ -79,7 +80,12 @@ export async function queryCluster(
     case "at-version":
       return { ask, object, key: query.key, value: await read(ref, cluster) };
     case "pods":
-      return { ask, object, key: query.key, value: await listPods(query.key, cluster) };
+      return {
+        ask,
+        object,
+        key: query.key,
+        value: await listPodsAndControllers(query.key, cluster),
+      };
     case "dry-run":
       return { ask, object, key: query.key, value: await dryRun(query, cluster) };
     case "probe":
@@ -145,15 +151,6 @@ async function readPods(
       : [],
   ]);
   return { pods, replicaSets };
-}
-
-async function listPods(namespace: string, cluster: ClusterPort): Promise<ListedPods> {
-  try {
-    return await cluster.list(podSelection("Pod", namespace));
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return "unreadable";
-  }
 }
 
 export async function dryRun(

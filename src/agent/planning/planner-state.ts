@@ -25,6 +25,7 @@ import type { QueryAnswer } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { Memory } from "./memory.ts";
+import { PodUsers } from "./pod-users.ts";
 import { ofType, Queries, type QueryParts } from "./queries.ts";
 import { Snapshot } from "./snapshot.ts";
 
@@ -70,6 +71,7 @@ export class PlannerState {
   readonly #queries: Queries;
   readonly #snapshot = new Snapshot();
   readonly #generated = new GeneratedValues();
+  readonly #podUsers = new PodUsers();
   /** Objects in Git that exist without being members. No member watch shows them. */
   readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
   /** Objects outside the stack that hold one of its writes. */
@@ -147,6 +149,7 @@ export class PlannerState {
   /** Remembers what a complete plan found out, and the outcomes of its steps. */
   learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
     this.external.retain(plan.outside);
+    this.#podUsers.note(plan, look.nowMs);
     for (const [key, entry] of learnChanges(plan, results, look)) {
       this.memory.set(key, entry);
       this.receipts.note(key, entry);
@@ -201,7 +204,7 @@ export class PlannerState {
       siblings.invalidate();
     }
     const { content, live } = await state.read();
-    const { changed: _, ...cluster } = observed;
+    const { changed, ...cluster } = observed;
     // A slow create of an object that has left Git may produce a member that no watch shows yet.
     const unseen = writing.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
@@ -221,6 +224,7 @@ export class PlannerState {
       memos: cache.memos,
       desired,
       unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
       isOnlyLook: options.isOnlyLook,
       isSuspended: state.suspension !== undefined,
       siblings: siblings.describe(cache.orphans),

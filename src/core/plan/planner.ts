@@ -89,17 +89,24 @@ function decideAll(state: PlanState): Decided {
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));
   const deadlocks = findDeadlocks(world, orphans);
-  if (deadlocks.size === 0) return { objects, active, orphans, forgotten };
+  const crowded = new Map(
+    orphans.flatMap(({ deadlock }) =>
+      deadlock ? [[deadlock.with, deadlock.message] as const] : [],
+    ),
+  );
+  if (deadlocks.size + crowded.size === 0) return { objects, active, orphans, forgotten };
   return {
-    objects: objects.map((each) => withDeadlock(each, deadlocks)),
-    active: active.map((each) => withDeadlock(each, deadlocks)),
+    objects: objects.map((each) => withDeadlock(each, deadlocks, crowded)),
+    active: active.map((each) => withDeadlock(each, deadlocks, crowded)),
     orphans: orphans.map((each) => orphanWithDeadlock(each, deadlocks)),
     forgotten,
   };
 }
 
-function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks): ObjectPlan {
-  const message = isBlocked(plan) ? deadlocks.get(objectKey(plan.ref.id)) : undefined;
+/** @param crowded Workloads for which an orphan leaves no room. */
+function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks, crowded: Deadlocks): ObjectPlan {
+  const key = objectKey(plan.ref.id);
+  const message = (isBlocked(plan) ? deadlocks.get(key) : undefined) ?? crowded.get(key);
   if (message === undefined) return plan;
   return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
 }

@@ -127,6 +127,8 @@ export interface Look {
   readonly edits?: ReadonlyMap<ObjectKey, SeenHistory>;
   /** Answers to `pods`, by namespace. Only pruning reads them. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
+  /** By orphan, the user that an earlier pass found and that is still there. */
+  readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
@@ -346,7 +348,14 @@ export function isOrphanGone(
   return orphans.some((key) => look.sightings.get(key)?.kind !== "present");
 }
 
-export type ListedPods = readonly JsonObject[] | "unreadable";
+/** The pods of a namespace, followed by the workloads that create pods there. */
+export type ListedPods = readonly JsonObject[] | "unreadable" | "forbidden";
+
+/** A pod that uses an orphan, or a workload whose next pod will. */
+export interface PodUser {
+  readonly key: ObjectKey;
+  readonly uid: string;
+}
 
 /** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */
 export interface NotedSources {

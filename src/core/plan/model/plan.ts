@@ -16,7 +16,7 @@ import type { ObjectKey, ObjectRef } from "../../object/object-id.ts";
 import type { TransferOperation } from "../../ownership/transfer.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
-import type { ObjectMemory, WriteRefusal } from "./look.ts";
+import type { ObjectMemory, PodUser, WriteRefusal } from "./look.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
 
@@ -32,7 +32,7 @@ export type Question =
   | { readonly ask: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET and a fresh LIST of its pods. */
   | { readonly ask: "rollout"; readonly ref: ObjectRef }
-  /** A fresh LIST of the pods in the namespace `key`, which may still run an earlier spec of the object. */
+  /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
   | { readonly ask: "pods"; readonly ref: ObjectRef; readonly key: string }
   /** A dry-run apply of the intent onto what is live. */
   | {
@@ -209,6 +209,10 @@ export interface OrphanPlan {
   readonly behind: readonly string[];
   /** The objects for which it waits, where nothing else is known to hold it. */
   readonly waits?: readonly ObjectKey[];
+  /** The pod or controller that holds it. */
+  readonly user?: PodUser;
+  /** Set if the object that it waits for cannot become ready while it exists. */
+  readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When time alone may change this decision. */
   readonly lookAgainAtMs: number | undefined;
   /** `undefined` also for what goes already. */

@@ -171,6 +171,20 @@ function selectLive(key: ObjectKey, { look }: World): LiveObject | undefined {
   return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
 }
 
+/**
+ * Leaves out the order that these orphans ask for, but not their references. An orphan that pods hold cannot go first, and
+ * those pods may belong to an orphan that is ordered after it.
+ */
+export function withoutOrderOf(keys: ReadonlySet<ObjectKey>, dependents: Dependents): Dependents {
+  if (keys.size === 0) return dependents;
+  return new Map(
+    [...dependents].map(([target, all]) => [
+      target,
+      all.filter(({ id, origin }) => origin.startsWith("structure:") || !keys.has(objectKey(id))),
+    ]),
+  );
+}
+
 /** Finalizers that the garbage collector removes. */
 const COLLECTOR_FINALIZERS: ReadonlySet<Json> = new Set(["foregroundDeletion", "orphan"]);
 

@@ -1,8 +1,12 @@
+import { groupBy } from "../../base/group-by.ts";
 import { countText } from "../../base/text.ts";
 import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
 import { isHookTask } from "../../manifest/hook-annotations.ts";
+import type { Manifest } from "../../manifest/manifest.ts";
+import { type JsonObject, textAt } from "../../object/json.ts";
 import { isTerminating } from "../../object/live-object.ts";
-import type { Look } from "../model/look.ts";
+import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
+import { findLive, type Look } from "../model/look.ts";
 import type { Orphan } from "./dependents.ts";
 
 /**
@@ -13,8 +17,10 @@ import type { Orphan } from "./dependents.ts";
  */
 export function findPruneBrake(going: readonly Orphan[], look: Look): string | undefined {
   const { desired, members, rules } = look;
-  const count = going.filter(({ object }) => !isTerminating(object) && !isHookTask(object)).length;
-  if (count === 0 || look.confirmedPrune === desired.revision) return undefined;
+  if (look.confirmedPrune === desired.revision) return undefined;
+  const deleted = going.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
+  const count = withoutReplaced(deleted, look).length;
+  if (count === 0) return undefined;
   const isEmpty = desired.manifests.length === 0;
   const isMany =
     count > rules.prune.objectsMax && count * 100 > rules.prune.percentMax * members.size;
@@ -23,4 +29,50 @@ export function findPruneBrake(going: readonly Orphan[], look: Look): string | u
     ? "Git contains no objects"
     : `prune limit exceeded (${countText(count, "object")} of ${members.size})`;
   return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}", or run: lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+}
+
+/** Kinds that get a new name with each change, because they are immutable or restart their consumers that way. */
+const RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
+
+/** @see https://github.com/kubernetes-sigs/kustomize/blob/master/api/hasher/hasher.go */
+const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
+
+/** A checksum, revision or version. */
+const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
+
+/**
+ * Leaves out the orphans whose name Git still has with another suffix. Only kustomize's hash is certain to mark a version.
+ * Other suffixes may also number equal objects, so there each new object stands for one orphan.
+ */
+function withoutReplaced(orphans: readonly Orphan[], look: Look): readonly Orphan[] {
+  const taken = new Set<Manifest>();
+  return orphans.filter(({ ref, object }) => {
+    const stem = stemOf(ref.id);
+    if (stem === "") return true;
+    const versions = look.memos.call(groupByStem, look.desired.manifests).get(stem) ?? [];
+    if (KUSTOMIZE_HASH.test(ref.id.name)) return versions.length === 0;
+    const successor = versions.find((each) => !taken.has(each) && isNewer(each, object, look));
+    if (successor !== undefined) taken.add(successor);
+    return successor === undefined;
+  });
+}
+
+function groupByStem(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
+  return groupBy(manifests, ({ id }) => stemOf(id));
+}
+
+/** The key without the generated suffix; empty if there is none. */
+function stemOf(id: ObjectId): string {
+  const suffix = KUSTOMIZE_HASH.exec(id.name) ?? GENERATED_SUFFIX.exec(id.name);
+  if (suffix === null || !RENAMED_KINDS.has(kindKey(id))) return "";
+  return objectKey({ ...id, name: id.name.slice(0, suffix.index) });
+}
+
+function isNewer({ id }: Manifest, orphan: JsonObject, look: Look): boolean {
+  const live = findLive(objectKey(id), look);
+  return live === undefined || createdAt(live) > createdAt(orphan);
+}
+
+function createdAt(object: JsonObject): string {
+  return textAt(object, "metadata", "creationTimestamp") ?? "";
 }

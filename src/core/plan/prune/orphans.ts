@@ -9,18 +9,32 @@ import {
   resourceVersionOf,
   uidOf,
 } from "../../object/live-object.ts";
-import { kindKey, type ObjectKey, type ObjectRef, parseObjectId } from "../../object/object-id.ts";
+import {
+  kindKey,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+  parseObjectId,
+} from "../../object/object-id.ts";
 import { findEarlier, selectOrphan, type World } from "../context/world.ts";
 import { findStackBlockers } from "../gates/stacks.ts";
 import { findActiveTask, findHookHold } from "../hooks/cleanup.ts";
 import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
-import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
+import { DELETE_HASH, type ObjectPlan, type OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
 import { findKeepReason } from "../policy/keep.ts";
+import { findRoomDeadlock } from "./contention.ts";
 import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
-import { findLiveDependents, type Orphan, waitForFinalizers } from "./dependents.ts";
+import {
+  findLiveDependents,
+  type Orphan,
+  waitForFinalizers,
+  withoutOrderOf,
+} from "./dependents.ts";
+import { findUnreadySuccessor } from "./handover.ts";
 import { findPruneBrake } from "./limit.ts";
+import { findPodUse } from "./pod-use.ts";
 import { askOnce, findSiblingUse, findUnheard } from "./siblings.ts";
 import { findSuccessors, withoutMoving } from "./successors.ts";
 import { findHeldBehind, findUnsettled } from "./unsettled.ts";
@@ -30,8 +44,10 @@ interface PruneScene extends Needs {
   /** What hinders every delete. */
   readonly stop: string | undefined;
   readonly brake: string | undefined;
-  /** Something of the stack is under way; looked for once, when an orphan is free to go otherwise. */
-  readonly unsettled: (key: ObjectKey, orphan: JsonObject) => string | undefined;
+  /** The object in Git whose rollout may use the orphan. */
+  readonly unsettled: (orphan: Orphan) => ObjectPlan | undefined;
+  /** The object in Git that replaces the orphan and cannot serve yet. */
+  readonly unready: (orphan: Orphan) => ObjectPlan | undefined;
   /** `findKnotFirsts`, at the first orphan that waits for somebody. */
   readonly firsts: () => ReadonlySet<ObjectKey>;
 }
@@ -42,21 +58,45 @@ interface PruneScene extends Needs {
  */
 export function decidePrune(world: World): readonly OrphanPlan[] {
   const orphans = findOrphans(world);
-  // Graphs of all that lives are not made for claims that stay for years.
-  const scene = once(() => describeScene(orphans, world));
-  return [
-    ...orphans.map((orphan) => decideStanding(orphan, world) ?? decideFree(orphan, scene())),
-    ...holdUnreadable(world),
-  ];
+  const plans = decideOrphans(orphans, new Set(), world);
+  // A claim keeps its place in the order, because deleting it may need a storage driver that goes after it.
+  const inUse = new Set(
+    plans.flatMap(({ ref: { id }, user }) =>
+      user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
+    ),
+  );
+  const isAwaited = plans.some(
+    ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUse.has(key)) === true,
+  );
+  return [...(isAwaited ? decideOrphans(orphans, inUse, world) : plans), ...holdUnreadable(world)];
 }
 
-function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
+/** @param inUse Orphans that pods hold. */
+function decideOrphans(
+  orphans: readonly Orphan[],
+  inUse: ReadonlySet<ObjectKey>,
+  world: World,
+): readonly OrphanPlan[] {
+  // Graphs of all that lives are not made for claims that stay for years.
+  const scene = once(() => describeScene(orphans, inUse, world));
+  return orphans.map((orphan) => decideStanding(orphan, world) ?? decideFree(orphan, scene()));
+}
+
+function describeScene(
+  orphans: readonly Orphan[],
+  inUse: ReadonlySet<ObjectKey>,
+  world: World,
+): PruneScene {
   const byKey = new Map(orphans.map((each) => [each.key, each]));
   const dependents = findLiveDependents(world, byKey);
   const going = orphans.filter(({ keep }) => keep === undefined);
   const successors = findSuccessors(going, world);
-  const waitsFor = waitForFinalizers(withoutMoving(dependents.of, successors, world), going);
-  const unsettled = once(() => findUnsettled(world, findHeldBehind(world, byKey.keys())));
+  const waitsFor = waitForFinalizers(
+    withoutMoving(withoutOrderOf(inUse, dependents.of), successors, world),
+    going,
+  );
+  const waiting = once(() => findHeldBehind(world, byKey.keys()));
+  const unsettled = once(() => findUnsettled(world, waiting()));
   const needs = {
     world,
     orphans: byKey,
@@ -73,13 +113,17 @@ function describeScene(orphans: readonly Orphan[], world: World): PruneScene {
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
     stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem ?? findHookHold(world),
-    unsettled: (key, orphan) =>
+    unsettled: ({ key, object }) =>
       successors.has(key)
         ? findUnsettled(
             world,
             findHeldBehind(world, [...byKey.keys(), ...successors.values()]),
-          )(orphan)
-        : unsettled()(orphan),
+          )(object)
+        : unsettled()(object),
+    unready: (orphan) =>
+      successors.has(orphan.key)
+        ? undefined
+        : findUnreadySuccessor(orphan, going, waiting(), world),
     // An orphan that waits for its own confirmation must not hold the others through the limit.
     brake: findPruneBrake(
       going.filter(({ object }) => findMissingConfirmation(object, world.look) === undefined),
@@ -126,7 +170,7 @@ function findStop({ look }: World): string | undefined {
 
 /** What holds an orphan, or lets it go. */
 type Hold = Pick<OrphanPlan, "reason"> &
-  Partial<Pick<OrphanPlan, "behind" | "confirm" | "lookAgainAtMs" | "waits">>;
+  Partial<Pick<OrphanPlan, "behind" | "confirm" | "deadlock" | "lookAgainAtMs" | "user" | "waits">>;
 
 /** What goes already, or stays whatever happens; `undefined`: it is free to go, if nobody needs it. */
 function decideStanding(orphan: Orphan, world: World): OrphanPlan | undefined {
@@ -176,7 +220,8 @@ function findBefore(key: ObjectKey, { keys }: OrphanKnot, scene: PruneScene): re
   });
 }
 
-function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
+function findHold(orphan: Orphan, scene: PruneScene): Hold | undefined {
+  const { key, ref } = orphan;
   const { stop, brake, world } = scene;
   if (stop !== undefined) return { reason: stop };
   if (findActiveTask(key, world) !== undefined) return { reason: "the hook is still running" };
@@ -187,12 +232,13 @@ function findHold({ key, ref }: Orphan, scene: PruneScene): Hold | undefined {
   }
   const waits = findOrphanWaits(key, scene);
   if (waits !== undefined && !scene.firsts().has(key)) return waits;
-  const reason =
-    findUnlistable(key, scene) ??
-    findBackOff(key, scene) ??
-    findStackHold(ref, world) ??
-    findUnsettledUse(key, scene);
-  return reason === undefined ? findUnheard(ref, world) : { reason };
+  const reason = findUnlistable(key, scene) ?? findBackOff(key, scene) ?? findStackHold(ref, world);
+  if (reason !== undefined) return { reason };
+  return (
+    findPodUse(orphan, scene.orphans, world) ??
+    findRolloutHold(key, scene) ??
+    findUnheard(ref, world)
+  );
 }
 
 /** The members of a cycle are deleted together, so one that needs confirmation holds them all. */
@@ -213,10 +259,21 @@ function findStackHold(ref: ObjectRef, world: World): string | undefined {
 }
 
 /** The members of a cycle are deleted together, so a use of one holds them all. */
-function findUnsettledUse(key: ObjectKey, scene: PruneScene): string | undefined {
+function findRolloutHold(key: ObjectKey, scene: PruneScene): Hold | undefined {
   return membersOf(key, scene)
-    .map(({ object }) => scene.unsettled(key, object))
-    .find((reason) => reason !== undefined);
+    .map((orphan): Hold | undefined => {
+      const successor = scene.unready(orphan);
+      const plan = successor ?? scene.unsettled(orphan);
+      if (plan === undefined) return undefined;
+      const id = objectKey(plan.ref.id);
+      const reason =
+        successor === undefined
+          ? `waits for ${id}, which may use it until its rollout completes`
+          : `waits for its successor ${id} to become ready`;
+      const deadlock = findRoomDeadlock(plan, orphan.object, scene.world);
+      return deadlock === undefined ? { reason } : { reason: deadlock.message, deadlock };
+    })
+    .find((hold) => hold !== undefined);
 }
 
 /** What was known of a kind before its lists were refused is good for holding alone: it, and those that go together with it. */

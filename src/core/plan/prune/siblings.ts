@@ -14,6 +14,7 @@ import { ask, type World } from "../context/world.ts";
 import { type Hearing, isOfSibling, type Look, type Sibling } from "../model/look.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import type { Orphan } from "./dependents.ts";
+import { USED_BY_PODS } from "./pod-use.ts";
 
 /** A live object of another stack that uses an orphan, or may do so. */
 export interface SiblingUse {
@@ -65,14 +66,6 @@ function findNamed(
     return [{ target, by: dependent, stack: name, reason }];
   });
 }
-
-/** What a pod may use of its namespace while its workload's template does not name it any more. */
-export const USED_BY_PODS: ReadonlySet<string> = new Set([
-  "ConfigMap",
-  "PersistentVolumeClaim",
-  "Secret",
-  "ServiceAccount",
-]);
 
 function findRunning(
   { name }: Sibling,

@@ -1,8 +1,15 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { once } from "../../base/memoize.ts";
-import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
-import { isBuiltInKind, workloadFamilyOf } from "../../object/kind-family.ts";
-import { annotationOf, idOf } from "../../object/live-object.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+} from "../../object/json.ts";
+import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { annotationOf, idOf, isTerminating } from "../../object/live-object.ts";
 import {
   groupOf,
   kindKey,
@@ -10,44 +17,65 @@ import {
   type ObjectKey,
   objectKey,
 } from "../../object/object-id.ts";
-import { findPodReferences } from "../../references/pod-references.ts";
 import { isObserved } from "../../rollout/observed-generation.ts";
-import { isFinished } from "../../rollout/pods/owned.ts";
+import { isFinished, ownPods, ownReplicaSets } from "../../rollout/pods/owned.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
+import { statusCount } from "../../rollout/status.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
-import { ask, findEarlier, isFresh, restsAsItIs, type World } from "../context/world.ts";
+import {
+  findEarlier,
+  isAdmissionKind,
+  isFresh,
+  restsAsItIs,
+  type World,
+} from "../context/world.ts";
 import { isBlocked, type ObjectPlan } from "../model/plan.ts";
-import { USED_BY_PODS } from "./siblings.ts";
+import { needsResourceOf } from "./contention.ts";
+import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
 /**
- * A workload or custom object whose change is not rolled out may still use what Git dropped together with the reference to it:
- * its live object no longer tells, its pods may. The cache may say so; of what this commit changed, only a fresh read denies it. Those
- * are asked for in one round, once the cache knows of nothing any more.
+ * A workload or custom resource whose change is not rolled out may use an orphan in a way that no pod spec shows: its older
+ * pods may connect to it, or read it through the API. The cache may say so; of what this commit changed, only a fresh read
+ * denies it. Those are asked for in one round, once the cache shows no such use.
  *
  * @param waiting Objects whose change waits for a delete, and so cannot hold it.
- * @returns what an orphan waits for.
+ * @returns the object that an orphan waits for.
  */
 export function findUnsettled(
   world: World,
   waiting: ReadonlySet<ObjectPlan>,
-): (orphan: JsonObject) => string | undefined {
+): (orphan: JsonObject) => ObjectPlan | undefined {
   const running = world
     .findPlans(runsSomething)
     .filter((plan) => isOurs(plan, world) && !waiting.has(plan));
-  const moving = running.find((plan) => !isAtRest(plan, world));
+  const moving = running.filter((plan) => !isAtRest(plan, world));
   const changed = running.filter((plan) => isOnlyUnready(plan, world) && mayBeBehind(plan, world));
   const unread = once(() => findUnread(running, world));
   return (orphan) => {
-    // Not `find`: all resources ask their queries in one round.
-    const holders =
-      moving === undefined ? changed.filter((plan) => mayUseOrphan(plan, orphan, world)) : [moving];
-    const holder = holders[0] ?? unread()[0];
-    return (
-      holder &&
-      `waits for ${objectKey(holder.ref.id)}, which may use it until its rollout completes`
-    );
+    const id = idOf(orphan);
+    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return undefined;
+    const isUseKnown =
+      UNUSED_BY_PODS.has(kindKey(id)) ||
+      (USED_BY_PODS.has(kindKey(id)) && world.look.pods?.get(id.namespace) !== "forbidden");
+    const first = isUseKnown
+      ? undefined
+      : moving.find((plan) => !needsResourceOf(plan, orphan, world));
+    // Not `find`: all objects ask their queries in one round.
+    const [holder] =
+      first === undefined
+        ? [...(isUseKnown ? moving : []), ...changed].filter((plan) => mayUse(plan, orphan, world))
+        : [first];
+    return holder ?? unread()[0];
   };
 }
+
+/** Kinds that only restrict pods. A rollout may be waiting for their removal. */
+const RESTRICTIONS: ReadonlySet<string> = new Set([
+  "LimitRange",
+  "PodDisruptionBudget.policy",
+  "ResourceQuota",
+]);
 
 /** What is not there, or belongs to somebody else, has no pods of ours; what is made again as an earlier commit had it will have. */
 function isOurs({ ref, step }: ObjectPlan, { cases, look }: World): boolean {
@@ -92,7 +120,7 @@ function mayBeBehind({ ref }: ObjectPlan, { look }: World): boolean {
   return reading !== undefined && mayRunOlderSpec(reading);
 }
 
-/** Applied and unhealthy, with nothing older known to run. For a custom resource, `mayUseOrphan` looks closer. */
+/** Applied and unhealthy, with nothing older known to run. For a custom resource, `mayUse` looks closer. */
 function isOnlyUnready({ ref, phase, refusal, version }: ObjectPlan, { look }: World): boolean {
   if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
   const reading = look.readings.get(objectKey(ref.id));
@@ -127,18 +155,46 @@ const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
   "Job.batch",
 ]);
 
-/**
- * Whether a custom resource that is unready after a change may still use an orphan. Nothing says which spec its operator
- * runs, so this goes by the specs that are known and by the pods. An unanswered query counts as use.
- */
-function mayUseOrphan(resource: ObjectPlan, orphan: JsonObject, world: World): boolean {
+/** Whether an unfinished rollout may use an orphan that no listed pod refers to. An unanswered query counts as use. */
+function mayUse(plan: ObjectPlan, orphan: JsonObject, world: World): boolean {
   const id = idOf(orphan);
   const { readings, memos } = world.look;
-  const reading = readings.get(objectKey(resource.ref.id));
-  if (reading === undefined || memos.call(namesIn, reading.object).has(id.name)) return true;
-  if (UNUSED_BY_PODS.has(kindKey(id))) return namedEarlier(resource, orphan, world);
+  const reading = readings.get(objectKey(plan.ref.id));
+  if (reading === undefined) return true;
+  if (isBuiltInKind(reading.object)) return mayWorkloadUse(plan, reading, orphan, world);
+  // Nothing says which spec an operator runs, so this goes by the specs that are known and by the pods.
+  if (memos.call(namesIn, reading.object).has(id.name)) return true;
+  if (UNUSED_BY_PODS.has(kindKey(id))) return namedEarlier(plan, orphan, world);
+  return !isObserved(reading) || namedEarlier(plan, orphan, world) || mayPodsUse(plan, id, world);
+}
+
+function mayWorkloadUse(
+  plan: ObjectPlan,
+  reading: RolloutReading,
+  orphan: JsonObject,
+  world: World,
+): boolean {
+  const id = idOf(orphan);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return false;
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(reading)) return true;
+  const templates = [
+    reading.object,
+    ...ownReplicaSets(reading).filter((each) => statusCount(each, "replicas") !== 0),
+  ];
   return (
-    !isObserved(reading) || namedEarlier(resource, orphan, world) || mayPodsUse(resource, id, world)
+    templates.some((each) => world.look.memos.call(namesIn, each).has(id.name)) ||
+    (mayRunOlderSpec(reading) && namedEarlier(plan, orphan, world))
+  );
+}
+
+/** A StatefulSet recreates a missing pod from its previous revision, whose template no listed object shows. */
+function mayCreateOlderPod(reading: RolloutReading): boolean {
+  const { object } = reading;
+  if (!isObserved(reading)) return true;
+  return (
+    textAt(object, "status", "currentRevision") !== textAt(object, "status", "updateRevision") &&
+    ownPods(reading).filter((pod) => !isTerminating(pod)).length <
+      (numberAt(object, "spec", "replicas") ?? 1)
   );
 }
 
@@ -151,12 +207,26 @@ function namedEarlier({ ref }: ObjectPlan, orphan: JsonObject, world: World): bo
   return earlier !== "lost" && world.look.memos.call(namesIn, earlier.body).has(idOf(orphan).name);
 }
 
-/** Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. */
+/**
+ * Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. What a pod template refers to is left
+ * out, because the pods themselves show whether it is in use.
+ */
 function namesIn(body: JsonObject): ReadonlySet<string> {
-  const texts = [...textsIn(body["spec"]), annotationOf(body, CONTROL_KEYS.after) ?? ""];
+  const spec = isBuiltInKind(body) ? commandsOf(body) : body["spec"];
+  const texts = [...textsIn(spec), annotationOf(body, CONTROL_KEYS.after) ?? ""];
   return new Set(
     texts.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
   );
+}
+
+function commandsOf(workload: JsonObject): Json {
+  return ["containers", "initContainers"]
+    .flatMap((list) => listAt(podShapeOf(workload), "spec", list))
+    .flatMap((container) => [
+      ...listAt(container, "command"),
+      ...listAt(container, "args"),
+      ...listAt(container, "env").map((each) => textAt(each, "value") ?? ""),
+    ]);
 }
 
 function textsIn(value: Json | undefined): readonly string[] {
@@ -166,29 +236,17 @@ function textsIn(value: Json | undefined): readonly string[] {
 
 function mayPodsUse({ ref, version }: ObjectPlan, orphan: ObjectId, world: World): boolean {
   const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
-  const lists = namespaces.map((namespace) => {
-    const listed = world.look.pods?.get(namespace);
-    if (listed === undefined) ask(world, { ask: "pods", ref, key: namespace });
-    return listed ?? "unreadable";
-  });
-  if (lists.length === 0 || !lists.every((each) => each !== "unreadable")) return true;
-  const pods = lists.flat().filter((pod) => !isFinished(pod));
+  const lists = namespaces.map((namespace) => listPods(namespace, ref, world));
+  if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) return true;
   const key = objectKey(orphan);
-  if (pods.some((pod) => world.look.memos.call(referencesOf, pod).has(key))) return true;
+  if (lists.some((each) => world.look.memos.call(indexUsers, each).has(key))) return true;
+  const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, world))) {
     return !USED_BY_PODS.has(kindKey(orphan));
   }
   // A running version without pods means that it runs where we cannot see it.
   return version.running.length > 0;
-}
-
-function referencesOf(pod: JsonObject): ReadonlySet<string> {
-  return new Set(
-    findPodReferences(objectAt(pod, "spec") ?? {}).map((each) =>
-      objectKey({ ...each, namespace: each.isNamespaced ? idOf(pod).namespace : "" }),
-    ),
-  );
 }
 
 /** Not every operator sets owner references, but pods are named or labelled after their resource. */

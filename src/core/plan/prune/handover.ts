@@ -1,0 +1,182 @@
+import { CONTROL_KEYS } from "../../base/control-keys.ts";
+import { groupBy } from "../../base/group-by.ts";
+import { findNeeds } from "../../graph/structure/needs.ts";
+import type { Manifest } from "../../manifest/manifest.ts";
+import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
+import { isBuiltInKind, podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
+import { isSelected } from "../../object/label-index.ts";
+import { annotationOf, idOf, podTemplateOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { statusCount } from "../../rollout/status.ts";
+import { findEarlier, isFresh, restsAsItIs, type World } from "../context/world.ts";
+import { findLive } from "../model/look.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import { needsResourceOf } from "./contention.ts";
+import type { Orphan } from "./dependents.ts";
+
+const INGRESS = "Ingress.networking.k8s.io";
+
+/** The objects of one namespace between which traffic may move. */
+interface Routes {
+  readonly wanted: readonly Manifest[];
+  readonly dropped: readonly JsonObject[];
+  readonly world: World;
+}
+
+/**
+ * The object in Git that takes over an orphan's traffic and cannot serve it yet.
+ *
+ * @param going The orphans that are to be deleted.
+ * @param waiting Objects whose change waits for a delete, and so cannot hold it.
+ */
+export function findUnreadySuccessor(
+  { object, ref }: Orphan,
+  going: readonly Orphan[],
+  waiting: ReadonlySet<ObjectPlan>,
+  world: World,
+): ObjectPlan | undefined {
+  if (!isServing(object, world)) return undefined;
+  const { memos, desired } = world.look;
+  const successors = findSuccessors(object, {
+    wanted: memos.call(groupWanted, desired.manifests).get(ref.id.namespace) ?? [],
+    dropped: memos.call(groupDropped, going).get(ref.id.namespace) ?? [],
+    world,
+  })
+    .flatMap(({ id }) => world.decided.get(objectKey(id)) ?? [])
+    .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, world));
+  return (
+    successors.find((plan) => !canServe(plan, world)) ??
+    // Not `find`: all successors are read in one round.
+    successors.filter((plan) => !isFresh(world, [plan.ref])).at(0)
+  );
+}
+
+function groupWanted(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
+  const routed = manifests.filter(({ body, hook }) => hook === undefined && carriesTraffic(body));
+  return groupBy(routed, ({ id }) => id.namespace);
+}
+
+function groupDropped(going: readonly Orphan[]): ReadonlyMap<string, readonly JsonObject[]> {
+  const routed = going.map(({ object }) => object).filter(carriesTraffic);
+  return groupBy(routed, (object) => idOf(object).namespace);
+}
+
+function carriesTraffic(body: JsonObject): boolean {
+  return isKind(body, "Service") || isKind(body, INGRESS) || podLabelsOf(body) !== undefined;
+}
+
+/** A workload without a ready pod has nothing to hand over. */
+function isServing(object: JsonObject, world: World): boolean {
+  if (!carriesTraffic(object)) return false;
+  const counts = ["readyReplicas", "numberReady"].map((name) => statusCount(object, name) ?? 0);
+  if (counts.some((count) => count > 0)) return true;
+  const family = workloadFamilyOf(object);
+  return (family === undefined || family === "Pod") && restsAsItIs(idOf(object), world);
+}
+
+function canServe({ ref, step, phase, mode }: ObjectPlan, world: World): boolean {
+  const isFinal = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
+  return step === undefined && isFinal && restsAsItIs(ref.id, world);
+}
+
+/** A dropped Ingress, Service and workload stay together, so each inherits the successors of the one in front of it. */
+function findSuccessors(orphan: JsonObject, routes: Routes): readonly Manifest[] {
+  const { wanted, dropped } = routes;
+  if (isKind(orphan, INGRESS)) {
+    const hosts = hostsOf(orphan);
+    const backends = wanted
+      .filter(
+        ({ body }) => isKind(body, INGRESS) && hostsOf(body).some((host) => hosts.includes(host)),
+      )
+      .flatMap(({ body }) => backendsOf(body));
+    return wanted
+      .filter(({ id }) => backends.includes(objectKey(id)))
+      .flatMap(({ body }) => findSelected(body, wanted));
+  }
+  if (isKind(orphan, "Service")) {
+    const key = objectKey(idOf(orphan));
+    return [
+      ...wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.world)),
+      ...dropped
+        .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
+        .flatMap((ingress) => findSuccessors(ingress, routes)),
+    ];
+  }
+  const selector = objectAt(orphan, "spec", "selector", "matchLabels");
+  return [
+    ...wanted.filter(({ body }) => selects(selector, body)),
+    ...wanted.flatMap((each) => findBehindSameService(each, orphan, routes)),
+    ...dropped
+      .filter((each) => isKind(each, "Service") && selects(selectorOf(each), orphan))
+      .flatMap((service) => findSuccessors(service, routes)),
+  ];
+}
+
+/** The Service may have changed its selector in the commit that dropped the workload. */
+function findBehindSameService(
+  { id, body }: Manifest,
+  workload: JsonObject,
+  { wanted, world }: Routes,
+): readonly Manifest[] {
+  if (kindKey(id) !== "Service") return [];
+  const live = findLive(objectKey(id), world.look);
+  if ([body, live].some((each) => selects(selectorOf(each), workload))) {
+    return findSelected(body, wanted);
+  }
+  const commit = annotationOf(workload, CONTROL_KEYS.revision);
+  const plans = world.look.memos
+    .call(findSelected, body, wanted)
+    .flatMap((each) => world.decided.get(objectKey(each.id)) ?? []);
+  if (commit === undefined || plans.every((plan) => canServe(plan, world))) return [];
+  const earlier = findEarlier({ id, apiVersion: "v1" }, commit, world);
+  const wasBehind =
+    typeof earlier === "object" ? selects(selectorOf(earlier.body), workload) : earlier !== "lost";
+  return wasBehind ? findSelected(body, wanted) : [];
+}
+
+/** One that is rejected, or asks for the same address, may be waiting for the orphan's port or address. */
+function isNewLoadBalancer({ id, body }: Manifest, orphan: JsonObject, world: World): boolean {
+  const address = textAt(body, "spec", "loadBalancerIP");
+  return (
+    [body, orphan].every((each) => textAt(each, "spec", "type") === "LoadBalancer") &&
+    isJsonEqual(selectorOf(body) ?? null, selectorOf(orphan) ?? null) &&
+    (address === undefined || address !== textAt(orphan, "spec", "loadBalancerIP")) &&
+    world.decided.get(objectKey(id))?.refusal === undefined
+  );
+}
+
+function findSelected(service: JsonObject, wanted: readonly Manifest[]): readonly Manifest[] {
+  return wanted.filter(({ body }) => selects(selectorOf(service), body));
+}
+
+function selectorOf(service: JsonObject | undefined): JsonObject | undefined {
+  return objectAt(service, "spec", "selector");
+}
+
+function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boolean {
+  if (matchLabels === undefined || Object.keys(matchLabels).length === 0) return false;
+  return isSelected(podLabelsOf(workload), { matchLabels });
+}
+
+/** Of pods that keep running. A custom resource that takes its template from elsewhere has only a selector. */
+function podLabelsOf(body: JsonObject): JsonObject | undefined {
+  const family = workloadFamilyOf(body);
+  if (family === "Job" || family === "CronJob") return undefined;
+  if (isBuiltInKind(body)) return objectAt(podShapeOf(body), "metadata", "labels");
+  const selected =
+    objectAt(body, "spec", "workloadRef") && objectAt(body, "spec", "selector", "matchLabels");
+  return objectAt(podTemplateOf(body), "metadata", "labels") ?? selected;
+}
+
+function hostsOf(ingress: JsonObject): readonly string[] {
+  return listAt(ingress, "spec", "rules").flatMap((rule) => textAt(rule, "host") ?? []);
+}
+
+function backendsOf(ingress: JsonObject): readonly ObjectKey[] {
+  const needs = findNeeds({ id: idOf(ingress), body: ingress, where: "" }, new Map());
+  return needs.map(({ id }) => objectKey(id));
+}
+
+function isKind(body: JsonObject, kind: string): boolean {
+  return kindKey(idOf(body)) === kind;
+}

@@ -1,0 +1,119 @@
+import { expect, test } from "vitest";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyOf, lookOf, NEW, OLD } from "../../../../support/plan/look-builder.ts";
+
+function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
+  const template = { metadata: { labels }, spec: pod };
+  const spec = JSON.stringify({ replicas: 1, selector: { matchLabels: labels }, template });
+  return manifest(`${kind}.apps/shop/${name}`, { spec });
+}
+
+function service(name: string, selector: object, more: object = {}) {
+  return manifest(`Service/shop/${name}`, { spec: JSON.stringify({ selector, ...more }) });
+}
+
+function ingress(name: string, host: string) {
+  const rules = [{ host, http: { paths: [{ backend: { service: { name } } }] } }];
+  return manifest(`Ingress.networking.k8s.io/shop/${name}`, { spec: JSON.stringify({ rules }) });
+}
+
+const SERVING = { observedGeneration: 1, readyReplicas: 1 };
+
+/** Git is applied, and none of its workloads has a ready pod. */
+function lookAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
+  const live = [
+    ...git.map((each) => withStatus(appliedAt(each, NEW), { observedGeneration: 1 })),
+    ...dropped.map((each) =>
+      withStatus(appliedAt(each, OLD), each.id.group === "apps" ? status : {}),
+    ),
+  ];
+  return lookOf({ git, before, live });
+}
+
+function actionsOf(look): readonly string[] {
+  return decide(look).plan.orphans.map(({ action }) => action);
+}
+
+const web = service("web", { app: "web" });
+const old = workload("old", { app: "web", track: "old" });
+
+test.each([
+  ["behind the same Service", "hold", [web, workload("new", { app: "web" })]],
+  ["of another kind", "hold", [web, workload("new", { app: "web" }, {}, "StatefulSet")]],
+  ["with the same labels", "hold", [workload("new", { app: "web", track: "old" })]],
+  ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
+])("beside an unready workload %s, the action for a dropped one is %s", (_, action, git) => {
+  expect(actionsOf(lookAfter(git, [old]))).toEqual([action]);
+});
+
+test("a dropped workload without a ready pod waits for no successor", () => {
+  const git = [web, workload("new", { app: "web" })];
+  expect(actionsOf(lookAfter(git, [old], { status: { observedGeneration: 1 } }))).toEqual([
+    "prune",
+  ]);
+});
+
+test("a Service whose selector moved still makes its new workload the successor", () => {
+  const git = [service("web", { app: "shop" }), workload("new", { app: "shop" })];
+  expect(actionsOf(lookAfter(git, [old], { before: [web, old] }))).toEqual(["hold"]);
+  expect(actionsOf(lookAfter(git, [old], { before: [git[0], old] }))).toEqual(["prune"]);
+});
+
+test.each([
+  ["shop.example", ["hold", "hold", "hold"]],
+  ["other.example", ["prune", "prune", "hold"]],
+])(
+  "an Ingress, Service and workload that are all renamed, with the host %s: %j",
+  (host, actions) => {
+    const git = [
+      ingress("shop", host),
+      service("shop", { app: "shop" }),
+      workload("new", { app: "shop" }),
+    ];
+    expect(actionsOf(lookAfter(git, [old, ingress("web", "shop.example"), web]))).toEqual(actions);
+  },
+);
+
+test.each([
+  [undefined, "hold"],
+  ["192.0.2.1", "prune"],
+])(
+  "beside a pending LoadBalancer that asks for the address %s, the action is %s",
+  (address, action) => {
+    const [before, after] = ["old", "new"].map((name) =>
+      service(name, { app: "web" }, { type: "LoadBalancer", loadBalancerIP: address }),
+    );
+    const serving = withStatus(appliedAt(before, OLD), {
+      loadBalancer: { ingress: [{ ip: "192.0.2.1" }] },
+    });
+    const look = lookOf({ git: [after], before: [before], live: [serving, appliedAt(after, NEW)] });
+    expect(actionsOf(look)).toEqual([action]);
+  },
+);
+
+test.each([
+  ["ReadWriteOnce", "True", "prune"],
+  ["ReadWriteOnce", "False", "hold"],
+  ["ReadWriteMany", "True", "hold"],
+])(
+  "if the successor shares a %s claim and PodScheduled is %s, the action is %s",
+  (mode, status, action) => {
+    const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
+    const claim = manifest("PersistentVolumeClaim/shop/data", { spec: `accessModes: [${mode}]` });
+    const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
+    const look = lookAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
+    const readings = new Map(look.readings);
+    const reading = readings.get(keyOf(successor.body));
+    const ownerReferences = [{ controller: true, uid: reading.object.metadata.uid }];
+    const pod = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "new-1", labels: { app: "web" }, ownerReferences },
+      status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
+    };
+    readings.set(keyOf(successor.body), { ...reading, pods: [pod], source: "fresh" });
+    expect(actionsOf({ ...look, readings })).toEqual([action]);
+  },
+);

@@ -1,0 +1,98 @@
+import { expect, test } from "vitest";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyFrom, lookOf, NEW } from "../../../../support/plan/look-builder.ts";
+
+const kept = manifest("ConfigMap/shop/kept");
+const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
+
+function object(kind: string, spec: object, more: { metadata?: object; status?: object } = {}) {
+  const group = kind.endsWith("Job") ? "batch/" : "apps/";
+  return {
+    apiVersion: kind === "Pod" ? "v1" : `${group}v1`,
+    kind,
+    metadata: { name: "user", namespace: "shop", generation: 1, ...more.metadata },
+    spec,
+    status: { observedGeneration: 1, ...more.status },
+  };
+}
+
+function lookWith(...dropped) {
+  return lookOf({ git: [kept], live: [kept, ...dropped].map((each) => appliedAt(each, NEW)) });
+}
+
+const template = { spec: MOUNT };
+const TERMINATING = { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } };
+const COMPLETE = { status: { conditions: [{ type: "Complete", status: "True" }] } };
+
+test.each([
+  ["a pending pod", "hold", object("Pod", MOUNT, { status: { phase: "Pending" } })],
+  ["a terminating pod", "hold", object("Pod", MOUNT, TERMINATING)],
+  ["a succeeded pod", "prune", object("Pod", MOUNT, { status: { phase: "Succeeded" } })],
+  ["a failed pod", "prune", object("Pod", MOUNT, { status: { phase: "Failed" } })],
+  ["a ReplicaSet without pods", "hold", object("ReplicaSet", { replicas: 1, template })],
+  ["a ReplicaSet that is scaled down", "prune", object("ReplicaSet", { replicas: 0, template })],
+  [
+    "a ReplicaSet that has not observed its scale-down",
+    "hold",
+    object("ReplicaSet", { replicas: 0, template }, { metadata: { generation: 2 } }),
+  ],
+  ["a terminating StatefulSet", "prune", object("StatefulSet", { template }, TERMINATING)],
+  ["a DaemonSet", "hold", object("DaemonSet", { template })],
+  ["a Job between two attempts", "hold", object("Job", { template })],
+  ["a complete Job", "prune", object("Job", { template }, COMPLETE)],
+  ["a CronJob", "hold", object("CronJob", { jobTemplate: { spec: { template } } })],
+  [
+    "a suspended CronJob",
+    "prune",
+    object("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
+  ],
+])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, user) => {
+  const { plan } = decide(lookWith(manifest("ConfigMap/shop/old")), { pods: [user] });
+  expect(plan.orphans).toMatchObject([{ action }]);
+});
+
+test.each([
+  ["Secret", { imagePullSecrets: [{ name: "old" }] }],
+  ["Secret", { initContainers: [{ envFrom: [{ secretRef: { name: "old" } }] }] }],
+  ["ServiceAccount", { serviceAccountName: "old" }],
+])("a pod holds the %s that it names in %j", (kind, spec) => {
+  const { lines } = decide(lookWith(manifest(`${kind}/shop/old`)), { pods: [object("Pod", spec)] });
+  expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
+});
+
+test.each([
+  ["unreadable", "hold"],
+  ["forbidden", "prune"],
+])("if the list of pods is %s and nothing rolls out, the action is %s", (pods, action) => {
+  const { plan } = decide(lookWith(manifest("ConfigMap/shop/old")), { pods });
+  expect(plan.orphans).toMatchObject([{ action }]);
+});
+
+test("a user from an earlier pass holds without a request", () => {
+  const user = { key: keyFrom("Pod/shop/user"), uid: "1" };
+  const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), user]]);
+  const { plan, asked } = decide({ ...lookWith(manifest("ConfigMap/shop/old")), podUsers });
+  expect(plan.orphans).toMatchObject([{ action: "hold", user }]);
+  expect(asked.filter((line) => line.includes("pods"))).toEqual([]);
+});
+
+test("a pod keeps the binding of a dropped ServiceAccount, but not a revoked one", () => {
+  const binding = manifest("RoleBinding.rbac.authorization.k8s.io/shop/read", {
+    rest: "subjects: [{kind: ServiceAccount, name: runner}]",
+  });
+  const pods = [object("Pod", { serviceAccountName: "runner" })];
+  const both = decide(lookWith(binding, manifest("ServiceAccount/shop/runner")), { pods });
+  expect(both.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
+  expect(decide(lookWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
+});
+
+test("a workload goes before a ConfigMap that its pods use, whatever the annotated order", () => {
+  const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
+  const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
+  const { plan } = decide(lookWith(config, web), { pods: [object("Pod", MOUNT)] });
+  expect(plan.orphans).toMatchObject([
+    { action: "hold" },
+    { action: "prune", step: { after: [] } },
+  ]);
+});
