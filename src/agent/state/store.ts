@@ -7,6 +7,7 @@ import {
   uniteScopes,
 } from "../../core/inventory/apply-set.ts";
 import {
+  activeSuspension,
   EMPTY_PARENT,
   isForeignParent,
   isParentOf,
@@ -71,12 +72,9 @@ export class StateStore {
     return this.#hasEarlierNames ? [applySetId, ...earlierSets] : [applySetId];
   }
 
-  /** The active suspension. One without a valid end time does not expire. */
+  /** The active suspension. */
   get suspension(): Suspension | undefined {
-    const suspension = this.#current?.content.suspension;
-    return Date.parse(suspension?.until ?? "") <= this.#setup.ports.clock.now()
-      ? undefined
-      : suspension;
+    return activeSuspension(this.#current?.content, this.#setup.ports.clock.now());
   }
 
   /** False until the ConfigMap is read, because it may hold a suspension. */

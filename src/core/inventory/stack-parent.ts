@@ -195,22 +195,36 @@ const LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 /** The trailer of a commit message by which a person confirms that much is deleted: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
 
+/** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
+const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
+
 /**
- * Whether a commit message confirms, in its last paragraph, what the brake holds up in that stack.
+ * Whether a commit message confirms a prune above the limit. The trailer must be in the last paragraph that the author wrote:
+ * a forge may append a footer, and a squash joins several messages, each of which starts with `* `.
  *
  * @see https://git-scm.com/docs/git-interpret-trailers
+ * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
+ * @see https://github.com/go-gitea/gitea/blob/main/services/pull/pull.go (GetSquashMergeCommitMessages)
  */
 export function confirmsPrune(message: string, stack: string): boolean {
-  const paragraphs = message
+  const [, ...body] = message
     .replaceAll("\r\n", "\n")
     .trimEnd()
-    .split(/\n[ \t]*\n/);
-  const trailers = paragraphs.length > 1 ? (paragraphs.at(-1) ?? "") : "";
-  return trailers.split("\n").some((line) => {
-    const colon = line.indexOf(":");
-    const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
-    return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
-  });
+    .split(/\n\s*\n/);
+  let isAtEnd = true;
+  for (const paragraph of body.toReversed()) {
+    const lines = paragraph.split("\n");
+    if (isAtEnd && lines.some((line) => isPruneTrailer(line, stack))) return true;
+    isAtEnd =
+      paragraph.startsWith("* ") || (isAtEnd && lines.every((line) => FOOTER_LINE.test(line)));
+  }
+  return false;
+}
+
+function isPruneTrailer(line: string, stack: string): boolean {
+  const colon = line.indexOf(":");
+  const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+  return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
 }
 
 /** A stack that a person holds still: it is looked at, and nothing of it is written. */
@@ -220,6 +234,15 @@ export interface Suspension {
   readonly until: string;
   /** RFC 3339: when it was suspended. */
   readonly since: string;
+}
+
+/** The suspension unless it has expired. One without a valid end time does not expire. */
+export function activeSuspension(
+  content: StackParent | undefined,
+  nowMs: number,
+): Suspension | undefined {
+  const suspension = content?.suspension;
+  return Date.parse(suspension?.until ?? "") <= nowMs ? undefined : suspension;
 }
 
 const REASON_MAX = 1_000;
