@@ -22,7 +22,8 @@ export async function previewStack(
   }: { readonly isOfRef?: boolean; readonly hasDiffs?: boolean } = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status, planned } = await stack.pass({ isPreview: true });
+  const { status: previewed, planned } = await stack.pass({ isPreview: true });
+  const { notEnforcing: _, ...status } = previewed;
   const isKnown = !isOfRef || !stack.errors.has("source");
   const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isKnown;
   if (isPlan && hasDiffs && planned !== undefined) {

@@ -1,6 +1,7 @@
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { assessWatch } from "../../core/inventory/agent-liveness.ts";
 import { leaseRef } from "../../core/inventory/stack-parent.ts";
+import { withSuspension } from "../../core/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -15,5 +16,6 @@ export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus 
   const lease = await ports.ownCluster.read(leaseRef(stack.setup.parent));
   const parent = stack.state.current?.live;
   const { manager } = rules;
-  return { ...status, watch: assessWatch({ lease, parent, manager, nowMs: ports.clock.now() }) };
+  const watch = assessWatch({ lease, parent, manager, nowMs: ports.clock.now() });
+  return { ...withSuspension(status, stack.state.suspension), watch };
 }

@@ -1,5 +1,8 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
+import { withoutReady } from "../../core/documents/status-predicates.ts";
+import { explainCause } from "../../core/messages/blockers.ts";
+import { explainNotEnforcing } from "../../core/messages/stack-state.ts";
 import { isAtRest } from "../../core/status/rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
@@ -12,6 +15,8 @@ const HOLDER_POLL_MS = 1_000;
 
 /** The time that a request gets even if the timeout has almost passed. */
 const REQUEST_MS_MIN = 5_000;
+
+const TIMED_OUT = "timed out";
 
 interface SyncOptions {
   readonly signal: AbortSignal;
@@ -60,7 +65,7 @@ async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<Stac
   function end(): void {
     ended.abort();
   }
-  const stopTimer = clock.after(options.timeoutMs, end);
+  const stopTimer = clock.after(options.timeoutMs, () => ended.abort(TIMED_OUT));
   options.signal.addEventListener("abort", end, { once: true });
   await runStack(stack, {
     signal: ended.signal,
@@ -72,7 +77,8 @@ async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<Stac
   });
   stopTimer();
   options.signal.removeEventListener("abort", end);
-  return stack.status;
+  const isCutShort = ended.signal.reason === TIMED_OUT && !stack.status.inSync;
+  return isCutShort ? { ...stack.status, timedOut: true } : stack.status;
 }
 
 /**
@@ -102,10 +108,22 @@ async function waitForHolder(
     if (answer !== undefined) return answer;
     await pause(clock, HOLDER_POLL_MS);
   }
+  const advice = explainDelay(await stack.state.readStatus()) ?? "check its log, or stop it";
   throw new ClusterError(
     "conflict",
-    `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; check its log, or stop it`,
+    `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
   );
+}
+
+/** What the holder's status gives as the reason why it has not finished. */
+function explainDelay(status: StackStatus | undefined): string | undefined {
+  if (status?.notEnforcing !== undefined)
+    return `it is ${explainNotEnforcing(status.notEnforcing)}`;
+  for (const { id, cause, conditions } of withoutReady(status?.objects ?? [])) {
+    const reason = cause === undefined ? conditions[0]?.message : explainCause(cause);
+    if (reason !== undefined) return `${id}: ${reason}`;
+  }
+  return undefined;
 }
 
 /** The first request may wait for a credential plugin, or for a server that asked for a long delay. */

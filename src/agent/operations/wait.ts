@@ -10,8 +10,8 @@ const POLL_MS = 1_000;
 
 export interface WaitProgress {
   readonly status: StackStatus;
-  /** The active revision is the commit or a descendant. */
-  readonly hasCommit: boolean;
+  /** The active revision is the commit or a descendant. `undefined` until the repository has answered. */
+  readonly hasCommit: boolean | undefined;
   readonly isRolledOut: boolean;
 }
 
@@ -42,7 +42,7 @@ export async function waitForCommit(
     try {
       const { status } = await readStoredStatus(setup, stack);
       if (!containing.has(status.revision)) {
-        onProgress({ status, hasCommit: false, isRolledOut: false });
+        onProgress({ status, hasCommit: undefined, isRolledOut: false });
         await source.findTip();
         containing.set(
           status.revision,

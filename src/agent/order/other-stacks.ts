@@ -1,11 +1,17 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { assessWatch, isStatusInherited } from "../../core/inventory/agent-liveness.ts";
-import { leaseRef, parentId, readParent } from "../../core/inventory/stack-parent.ts";
+import {
+  activeSuspension,
+  leaseRef,
+  parentId,
+  readParent,
+} from "../../core/inventory/stack-parent.ts";
 import { readStatus } from "../../core/inventory/status-text.ts";
 import type { Dependency } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { isAtRest } from "../../core/status/rest.ts";
+import { withSuspension } from "../../core/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "../siblings/registry.ts";
 import { readStateObject } from "../state/store.ts";
@@ -60,8 +66,11 @@ export async function readStoredStatus(
     ports.ownCluster.read(leaseRef(id)),
   ]);
   const content = parent && readParent(parent);
-  const status = readStatus(content?.status ?? "") ?? emptyStatus(name);
   const signs = { lease, parent, manager: rules.manager, nowMs: ports.clock.now() };
+  const status = withSuspension(
+    readStatus(content?.status ?? "") ?? emptyStatus(name),
+    activeSuspension(content, signs.nowMs),
+  );
   // A leader records a revision before it applies it, and the status afterwards.
   const { rollout: _, ...outdated } = status;
   const known = content?.revision === status.revision ? status : { ...outdated, inSync: false };

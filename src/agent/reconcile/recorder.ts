@@ -187,10 +187,9 @@ export class Recorder {
     if (status === this.#counted) return;
     this.#counted = status;
     const phases = new Map<string, number>();
-    const others = withoutReady(status.objects);
-    if (others.length < status.objects.length) {
-      phases.set("Ready", status.objects.length - others.length);
-    }
+    const objects = status.notEnforcing === undefined ? status.objects : [];
+    const others = withoutReady(objects);
+    if (others.length < objects.length) phases.set("Ready", objects.length - others.length);
     for (const { phase } of others) phases.set(phase, (phases.get(phase) ?? 0) + 1);
     metrics.phases(stack, phases);
     const contested = status.fights.filter((each) => each.contested).slice(0, CONTESTED_MAX);

@@ -6,7 +6,15 @@ import type { Sighting } from "../../core/object/sighting.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
-type Service = "source" | "cluster" | "ledger" | "forge";
+/** The name of each service in the status. */
+const SERVICES = {
+  source: "repository",
+  cluster: "cluster",
+  ledger: "reports",
+  forge: "forge",
+} as const;
+
+type Service = keyof typeof SERVICES;
 
 /** The current error of each service that a stack uses. Errors of single objects are part of the plan. */
 export class StackErrors {
@@ -25,7 +33,7 @@ export class StackErrors {
     const message = withMissingRule(cause);
     const isNew = this.#errors.get(service)?.message !== message;
     if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
-    this.#errors.set(service, { id: "", code, message });
+    this.#errors.set(service, { id: "", code, message, service: SERVICES[service] });
     return isNew;
   }
 

@@ -9,6 +9,7 @@ import type { Problem } from "../../core/base/problem.ts";
 import { countText, shortCommit } from "../../core/base/text.ts";
 import type { AdoptionDocument, StackAdoption } from "../../core/documents/adoption-document.ts";
 import type { Drift } from "../../core/drift/drift.ts";
+import { explainFailedRequests } from "../../core/messages/errors.ts";
 import { objectKey, parseObjectId } from "../../core/object/object-id.ts";
 import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
@@ -178,7 +179,7 @@ function headlineOf(
   { dryRun, folder }: AdoptionDocument,
 ): string {
   if (isRefused({ refusals })) {
-    return "drift is unknown because the cluster or the repository could not be read";
+    return `drift is unknown because ${explainFailedRequests(refusals)}`;
   }
   if (revision === "") return "no active revision yet";
   if (edited.length + refused.length === 0) {

@@ -6,6 +6,7 @@ import type {
   StackDifferences,
 } from "../../core/documents/difference.ts";
 import { isTipRefused } from "../../core/documents/status-predicates.ts";
+import { explainFailedRequests } from "../../core/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
@@ -62,7 +63,7 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
 function headlineOf(stack: StackDifferences, count: number): string {
   const { revision, open, suspended } = stack;
   if (isRefused(stack)) {
-    return "drift is unknown because the cluster or the repository could not be read";
+    return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
   }
   if (revision === "") return "no active revision yet";
   const commit = shortCommit(revision);

@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
-import { countText, shortCommit } from "../../core/base/text.ts";
+import { countText, durationText, shortCommit } from "../../core/base/text.ts";
+import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isOff } from "../../core/documents/status-predicates.ts";
+import { explainNotEnforcing } from "../../core/messages/stack-state.ts";
 import { haveSameCommits } from "../../core/stacks/related.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -11,7 +13,8 @@ import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { renderStatus } from "../status/report.ts";
+import { renderStatus, watchAge } from "../status/report.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
 
 export async function waitForStacks(
   command: CommandOf<"wait">,
@@ -49,31 +52,43 @@ export async function waitForStacks(
     clearTimeout(timer);
     ended.abort();
   });
+  const hasTimedOut = !outside.signal.aborted;
   const open = results.filter(({ isRolledOut }) => !isRolledOut).map(({ status }) => status);
-  const document = { stacks: results.map(({ status }) => status) };
-  showDocument(command, document, outside, (_, view) => {
+  const stacks = results.map(({ status, isRolledOut }) =>
+    hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
+  );
+  const timeout = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
+  showDocument(command, { stacks }, outside, (_, view) => {
     const known = open.filter(({ watch }) => watch !== undefined);
-    const lines = results.map(
-      (each) => `${each.status.name}: ${shortCommit(commit)} ${describeResult(each)}\n`,
-    );
-    return renderStatus({ stacks: known }, view) + lines.join("");
+    const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
+      const result = isRolledOut
+        ? describeSuccess(status, view.nowMs)
+        : describeFailure(status, hasCommit) + timeout;
+      return [`${status.name}: ${shortCommit(commit)} ${result}`];
+    });
+    return renderStatus({ stacks: known }, view) + paintLines(lines, view.palette);
   });
   return open.length === 0 ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
-function describeResult({ status, hasCommit, isRolledOut }: WaitProgress): string {
+function describeSuccess(status: StackStatus, nowMs: number): string {
+  const skipped = status.objects.filter(({ phase }) => phase === "Skipped").length;
+  const except = skipped === 0 ? "" : `, except for ${countText(skipped, "skipped object")}`;
   const revision = shortCommit(status.revision);
-  if (isRolledOut) {
-    const skipped = status.objects.filter(({ phase }) => phase === "Skipped").length;
-    const except = skipped === 0 ? "" : `, except for ${countText(skipped, "skipped object")}`;
-    return `is rolled out (active revision ${revision})${except}`;
+  return `is rolled out (active revision ${revision})${except}${watchAge(status, nowMs)}`;
+}
+
+function describeFailure(status: StackStatus, hasCommit: boolean | undefined): string {
+  const unknown = "is not known to be rolled out";
+  if (status.watch === undefined) return `${unknown}: the cluster did not respond`;
+  if (status.notEnforcing !== undefined) {
+    return `${unknown}: ${explainNotEnforcing(status.notEnforcing)}`;
   }
   if (isOff(status)) return "is not rolled out: the stack's mode is off";
+  if (hasCommit === undefined) return `${unknown}: the repository did not respond`;
+  if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if (hasCommit) return "did not finish rolling out in time";
-  if (status.watch === undefined) {
-    return "is not known to be rolled out: the cluster did not respond in time";
-  }
   return status.revision === ""
     ? "is not rolled out: the stack has no active revision"
-    : `is not rolled out: it was not found in the history of the active revision ${revision}`;
+    : `is not rolled out: it was not found in the history of the active revision ${shortCommit(status.revision)}`;
 }

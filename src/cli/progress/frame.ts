@@ -52,7 +52,7 @@ function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const watches =
     holder === undefined ? [] : [findingLine("watching", explainWatching(holder), "wait")];
   const head = [summarizeStack(stack), ...watches, ...listFaults(stack)];
-  if (isOff(stack)) return head;
+  if (isOff(stack) || stack.notEnforcing !== undefined) return head;
   const tiers = groupByTier(stack.objects).map(([tier, members]) => ({
     row: tierRow(tier, members),
     isSettled: members.every(isSettled),

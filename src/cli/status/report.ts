@@ -33,7 +33,7 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
 }
 
 /** What ends the sentence of a status that nobody keeps up to date: `, as of 3h ago`. */
-function watchAge({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
+export function watchAge({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
   if (watch === undefined || watch.state === "watched") return "";
   const age = ageText(watch.asOf, nowMs);
   return age === "" ? "" : `, as of ${age} ago`;
@@ -84,11 +84,16 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   }
   const columns = widest(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
+  const isOld = stack.notEnforcing !== undefined;
+  const list = isOld ? listLastSeen : listObject;
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
     const listed = members.filter(isListed);
     const rest = members.length - listed.length;
-    const count = rest === 0 ? [] : [{ text: `: ${rest} ready`, tone: "good" } as const];
-    return [[`  tier ${tier}`, ...count], ...listed.flatMap((object) => listObject(object, view))];
+    const count: Line = isOld
+      ? [`: ${rest} unknown, last seen ready`]
+      : [{ text: `: ${rest} ready`, tone: "good" }];
+    const head = [`  tier ${tier}`, ...(rest === 0 ? [] : count)];
+    return [head, ...listed.flatMap((object) => list(object, view))];
   });
 }
 
@@ -99,6 +104,17 @@ function isQuiet(object: ObjectStatus): boolean {
 
 interface ObjectView extends Wording {
   readonly columns: number;
+}
+
+function listLastSeen({ id, phase, version }: ObjectStatus, view: ObjectView): readonly Line[] {
+  const facts = [`was ${PHASE_NAMES[phase].toLowerCase()}`, ...version.running];
+  return [
+    [
+      `    ${padText(view.name(id), view.columns)}  `,
+      { text: "Unknown".padEnd(PHASE_COLUMNS), tone: "wait" },
+      `  ${facts.join(", ")}`,
+    ],
+  ];
 }
 
 function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {

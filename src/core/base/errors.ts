@@ -29,6 +29,8 @@ const CLUSTER_RETRY = {
   unauthorized: "after-change",
   /** No kubeconfig, context or server: which cluster is meant is not known. */
   "no-cluster": "after-change",
+  /** A command needs a stack that was never synced to this cluster. */
+  "no-such-stack": "after-change",
   /** Another tool's object where ours should be. */
   "not-ours": "after-change",
   forbidden: "after-change",

@@ -239,6 +239,8 @@ const refusal = z.object({
   id: z.string(),
   code: z.string(),
   message: z.string(),
+  /** What failed, for an error of the whole stack. `reports` is the report branch. */
+  service: z.enum(["cluster", "repository", "reports", "forge"]).exactOptional(),
 });
 export type RefusalStatus = Published<typeof refusal>;
 
@@ -318,6 +320,10 @@ export const stackSchema = z.object({
   rollout: z.enum(["incomplete", "pruning", "complete"]).exactOptional(),
   /** A slow or incomplete pass has not assessed a known change yet, so `inSync: false` is provisional. */
   reconciling: z.literal(true).exactOptional(),
+  /** The agent cannot compare the cluster with Git. Objects, drift and orphans are as of `lastSeenAt` (RFC 3339, or empty). */
+  notEnforcing: z.object({ lastSeenAt: z.string() }).exactOptional(),
+  /** Only from `sync` and `wait`: the timeout passed before the stack came to rest. */
+  timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
   /** Requests that changed objects of the stack since this run began; in a plan zero. */
   writes: z.int(),

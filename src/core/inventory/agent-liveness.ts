@@ -65,6 +65,7 @@ function laterOf(a: string, b: string): string {
   return (parseTime(a) ?? 0) < (parseTime(b) ?? 0) ? b : a;
 }
 
-function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
+/** When Lockstep last wrote the state ConfigMap (RFC 3339); empty if that is not recorded. */
+export function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
   return (parent && ownEntryOf(parent, manager)?.time) ?? "";
 }

@@ -30,9 +30,10 @@ export function describeCommits(stack: StackStatus, max: number): readonly Commi
 
 /** What the cluster, the repository or the forge refuses as a whole says nothing of the commit. */
 function describeInForce(stack: StackStatus, max: number): CommitState {
+  const { notEnforcing: _, ...known } = stack;
   const { revision } = stack;
   const own: StackStatus = {
-    ...stack,
+    ...known,
     tip: revision,
     problems: isTipRefused(stack) ? [] : stack.problems,
     refusals: stack.refusals.filter(({ id }) => id !== ""),

@@ -27,6 +27,8 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "webhook-failed": "check the webhook's Service; will retry",
   unauthorized: "renew the credentials, or configure different ones",
   "no-cluster": "",
+  "no-such-stack":
+    "select the right cluster with --context or cluster.context, or sync the stack first",
   "not-ours": "",
   forbidden: "grant the account this permission",
   invalid: "correct the manifest",
@@ -55,6 +57,25 @@ export function describeRefusal({ id, code, message }: RefusalStatus): string {
   const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   const advice = isKnown(code) ? ADVICE[code] : "";
   return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
+}
+
+const SERVICE_NAMES: Readonly<Record<NonNullable<RefusalStatus["service"]>, string>> = {
+  cluster: "the cluster",
+  repository: "the repository",
+  reports: "the report branch",
+  forge: "the forge",
+};
+
+/** The errors of the whole stack in a few words: `a request to the repository failed (unreachable)`. Empty if there are none. */
+export function explainFailedRequests(refusals: readonly RefusalStatus[]): string {
+  const failures = refusals
+    .filter(({ id }) => id === "")
+    .map(({ service, code }) => {
+      // A status that an earlier version stored does not name the service.
+      const target = service === undefined ? "" : ` to ${SERVICE_NAMES[service]}`;
+      return `a request${target} failed (${code})`;
+    });
+  return [...new Set(failures)].join(" and ");
 }
 
 /** The text names the object already, and not only one whose id begins like it. */

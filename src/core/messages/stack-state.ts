@@ -7,6 +7,7 @@ import {
   isTipRefused,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { explainFailedRequests } from "./errors.ts";
 import { nameObjects } from "./objects.ts";
 
 /** A sentence and whether it is good news. */
@@ -18,7 +19,7 @@ export interface StateInWords {
 /** The state of a stack in one sentence, without its name: the worst first. */
 export function describeState(stack: StackStatus): StateInWords {
   return (
-    findWholeRefusal(stack) ??
+    findOutage(stack) ??
     findSuspension(stack) ??
     findRefusedTip(stack) ??
     findStall(stack) ??
@@ -27,14 +28,26 @@ export function describeState(stack: StackStatus): StateInWords {
   );
 }
 
-function findWholeRefusal({ refusals, revision }: StackStatus): StateInWords | undefined {
-  const codes = new Set(refusals.filter(({ id }) => id === "").map(({ code }) => code));
-  if (codes.size === 0) return undefined;
-  const last = revision === "" ? "" : `; the active revision is ${shortCommit(revision)}`;
-  return {
-    text: `a request to the cluster, repository or forge failed (${[...codes].join(", ")})${last}`,
-    tone: "bad",
-  };
+/** An outage does not hide a suspension, which will still hold when the outage ends. */
+function findOutage(stack: StackStatus): StateInWords | undefined {
+  const { notEnforcing, refusals, revision } = stack;
+  const failed = explainFailedRequests(refusals);
+  if (notEnforcing === undefined && failed === "") return undefined;
+  const isActive = notEnforcing === undefined && revision !== "";
+  const active = isActive ? `the active revision is ${shortCommit(revision)}` : "";
+  const parts = [
+    notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
+    failed || (findRefusedTip(stack)?.text ?? ""),
+    findSuspension(stack)?.text ?? active,
+  ];
+  return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
+}
+
+/** That the agent cannot compare the cluster with Git, and how old its last comparison is. */
+export function explainNotEnforcing({
+  lastSeenAt,
+}: NonNullable<StackStatus["notEnforcing"]>): string {
+  return `not enforcing; last seen at ${lastSeenAt || "an unknown time"}`;
 }
 
 function findSuspension({ suspended, revision }: StackStatus): StateInWords | undefined {

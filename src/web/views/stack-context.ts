@@ -28,7 +28,9 @@ const CARDS_MAX = 2000;
 export function openScene(stack: PageStack): StackScene {
   const { status, edges } = stack;
   const cards = new Map(
-    chooseShown(status.objects).map(({ id }) => [id, anchor("object", status.name, id)] as const),
+    chooseShown(status.notEnforcing === undefined ? status.objects : []).map(
+      ({ id }) => [id, anchor("object", status.name, id)] as const,
+    ),
   );
   const targets = new Map<string, SceneEdge[]>();
   const dependents = new Map<string, SceneEdge[]>();

@@ -19,7 +19,7 @@ const ICONS: Readonly<Record<StateInWords["tone"], IconName>> = {
 
 /** The state of a stack as its heading and the overview tell it. Before the first pass it is only being looked at. */
 export function stackState({ status, lookedAt }: PageStack): StateInWords {
-  return lookedAt === ""
+  return lookedAt === "" && status.notEnforcing === undefined
     ? { text: "reading the repository and the cluster", tone: "wait" }
     : describeState(status);
 }
@@ -37,7 +37,7 @@ export function stateLine(stack: PageStack): Content {
 
 /** One stack with all that is known of it. */
 export function renderStack(stack: PageStack): PageNode {
-  const { name, objects } = stack.status;
+  const { name } = stack.status;
   const heading = anchor("stack-name", name);
   const scene = openScene(stack);
   return element(
@@ -51,7 +51,7 @@ export function renderStack(stack: PageStack): PageNode {
       renderFacts(stack),
     ),
     renderFaults(scene),
-    objects.length === 0 ? renderEmpty(stack) : renderBoard(scene),
+    renderObjects(scene),
     element(
       "div",
       { class: "columns" },
@@ -59,6 +59,17 @@ export function renderStack(stack: PageStack): PageNode {
       element("div", { class: "column" }, renderPasses(scene)),
     ),
   );
+}
+
+function renderObjects(scene: StackScene): PageNode {
+  const { notEnforcing, objects } = scene.stack.status;
+  if (notEnforcing !== undefined) {
+    return emptyNote(
+      "Not enforcing",
+      "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
+    );
+  }
+  return objects.length === 0 ? renderEmpty(scene.stack) : renderBoard(scene);
 }
 
 function renderFacts({ status, source, mode, lookedAt }: PageStack): PageNode {

@@ -59,12 +59,29 @@ describe("the sentence about a stack", () => {
       "1a2b3c4 is active with 2 errors and 1 validation error",
     ],
     [
-      stackStatus({ objects: [stalled], refusals: [{ ...refusal, id: "" }] }),
-      "a request to the cluster, repository or forge failed (forbidden); the active revision is 1a2b3c4",
+      stackStatus({ objects: [stalled], refusals: [{ ...refusal, id: "", service: "cluster" }] }),
+      "a request to the cluster failed (forbidden); the active revision is 1a2b3c4",
     ],
     [
       stackStatus({ revision: "", refusals: [{ ...refusal, id: "" }] }),
-      "a request to the cluster, repository or forge failed (forbidden)",
+      "a request failed (forbidden)",
+    ],
+    [
+      stackStatus({
+        refusals: [
+          { id: "", code: "push-refused", message: "no", service: "reports" },
+          { id: "", code: "unreachable", message: "no", service: "forge" },
+        ],
+        suspended: { reason: "freeze", since: "", until: "" },
+      }),
+      "a request to the report branch failed (push-refused) and a request to the forge failed (unreachable); suspended until resumed at revision 1a2b3c4, no changes are applied: freeze",
+    ],
+    [
+      stackStatus({
+        notEnforcing: { lastSeenAt: "2030-01-31T12:00:00Z" },
+        refusals: [{ id: "", code: "unreachable", message: "no", service: "repository" }],
+      }),
+      "not enforcing; last seen at 2030-01-31T12:00:00Z; a request to the repository failed (unreachable)",
     ],
     [
       stackStatus({
