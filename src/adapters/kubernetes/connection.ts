@@ -57,7 +57,8 @@ export function connectKubernetes(options: ConnectOptions): {
     const plugin = { log, signal, host: options.host };
     const loaded = await (pins?.load(source, plugin) ?? loadCredentials(source, plugin));
     // A kubeconfig may lead to another cluster than a person thinks.
-    if (!isNamed) log.info(`using the API server at ${loaded.server}`);
+    const { server, context } = loaded;
+    if (!isNamed) log.info(`using the API server at ${server}`, context ? { context } : {});
     isNamed = true;
     return loaded;
   });

@@ -1,11 +1,13 @@
 import { disownSource } from "../../agent/operations/disown.ts";
+import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
 import type { DisownDocument, StackDisown } from "../../core/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/restart/disown.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSourceId } from "../context/object-ids.ts";
 import type { Outside } from "../context/outside.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withAllStacks } from "../context/stacks.ts";
+import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -26,9 +28,11 @@ export async function showDisowned(
   if (!parsed.ok) return showProblems(command, parsed.problems, outside);
   const id = parsed.value;
   const { isDryRun } = command;
-  const stacks = await withStacks(loaded, outside, async ({ stack }) =>
-    disownSource(stack, id, { isDryRun }),
-  );
+  await printContext(loaded.config, outside);
+  const stacks = await withAllStacks(loaded, outside, async (opened) => {
+    await requireStack(opened.map(({ stack }) => tracesOf(stack.setup)));
+    return Promise.all(opened.map(async ({ stack }) => disownSource(stack, id, { isDryRun })));
+  });
   showDocument(command, { stacks }, outside, renderDisown);
   return EXIT_CODES.inSync;
 }

@@ -1,9 +1,11 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
+import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import type { Outside } from "../context/outside.ts";
 import { withStacks } from "../context/stacks.ts";
+import { printContext } from "../context/target.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 
@@ -17,7 +19,11 @@ export async function suspendStacks(
     command.name === "resume"
       ? undefined
       : { reason: command.reason, until: endOf(command.until, outside.now()) };
-  await withStacks(loaded, outside, async ({ stack }) => suspendStack(stack, suspension));
+  await printContext(loaded.config, outside);
+  await withStacks(loaded, outside, async ({ stack }) => {
+    await requireStack([tracesOf(stack.setup)]);
+    await suspendStack(stack, suspension);
+  });
   outside.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
   return EXIT_CODES.inSync;
 }

@@ -1,17 +1,20 @@
 import { confirmPrune, confirmReset } from "../../agent/operations/controls.ts";
+import { requireStack, tracesOf } from "../../agent/operations/presence.ts";
 import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/base/problem.ts";
+import { durationText } from "../../core/base/text.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { needsOneStack } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import type { Outside } from "../context/outside.ts";
-import { withStacks } from "../context/stacks.ts";
+import type { OpenedStack, Outside } from "../context/outside.ts";
+import { withAllStacks } from "../context/stacks.ts";
+import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
 import { showProblems } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
-import { startProgress } from "../progress/display.ts";
+import { type Progress, startProgress } from "../progress/display.ts";
 import { renderStatus } from "../status/report.ts";
 
 export async function syncStacks(
@@ -22,32 +25,52 @@ export async function syncStacks(
   const problems = findConfirmProblems(command, loaded);
   if (problems.length > 0) return showProblems(command, problems, outside);
   const progress = startProgress(outside);
-  const { confirmedPrune, confirmedReset } = command;
-  const stacks = await withStacks(loaded, outside, async ({ stack, lease }) => {
-    const hasConfirmed = confirmedPrune !== undefined;
-    if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
-      return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
+  const stacks = await withAllStacks(loaded, outside, async (opened) => {
+    const setups = opened.map(({ stack }) => stack.setup);
+    // For a source on the command line the context is printed already.
+    if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
+      await withTimeout(printContext(loaded.config, outside), command.timeoutMs, setups[0]);
     }
-    if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
-      return withWrongCommit(stack, confirmedReset, "--confirm-reset");
-    }
-    if (await isNewAndUnreachable(stack, command.timeoutMs)) {
-      return { ...stack.status, inSync: false, refusals: stack.errors.list() };
-    }
-    return syncStack(stack, {
-      signal: outside.signal,
-      schedule: outside.schedule,
-      lease,
-      isOnePass: command.isOnePass,
-      timeoutMs: command.timeoutMs,
-      hasConfirmed,
-      onStatus: (next, outcome) => {
-        progress.show(next, undefined, outcome?.steps);
-      },
-    });
+    const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
+    if (isConfirming) await requireStack(setups.map(tracesOf));
+    return Promise.all(opened.map(async (each) => syncOne(each, command, outside, progress)));
   }).finally(() => progress.end());
-  showDocument(command, { stacks }, outside, renderStatus);
+  showDocument(command, { stacks }, outside, (document, view) => {
+    const timeouts = stacks
+      .filter(({ timedOut }) => timedOut === true)
+      .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);
+    return renderStatus(document, view) + timeouts.join("");
+  });
   return chooseExitCode({ stacks });
+}
+
+async function syncOne(
+  { stack, lease }: OpenedStack,
+  { confirmedPrune, confirmedReset, isOnePass, timeoutMs }: CommandOf<"sync">,
+  { signal, schedule }: Outside,
+  progress: Progress,
+): Promise<StackStatus> {
+  const hasConfirmed = confirmedPrune !== undefined;
+  if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
+    return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
+  }
+  if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
+    return withWrongCommit(stack, confirmedReset, "--confirm-reset");
+  }
+  if (await isNewAndUnreachable(stack, timeoutMs)) {
+    return { ...stack.status, inSync: false, refusals: stack.errors.list() };
+  }
+  return syncStack(stack, {
+    signal,
+    schedule,
+    lease,
+    isOnePass,
+    timeoutMs,
+    hasConfirmed,
+    onStatus: (next, outcome) => {
+      progress.show(next, undefined, outcome?.steps);
+    },
+  });
 }
 
 /** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */

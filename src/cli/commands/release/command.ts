@@ -8,6 +8,7 @@ import { type ObjectKey, objectKey } from "../../../core/object/object-id.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Outside } from "../../context/outside.ts";
+import { printContext } from "../../context/target.ts";
 import { showDocument } from "../../output/document.ts";
 import { showProblems } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
@@ -32,6 +33,7 @@ export async function releaseObjects(
   if (first === undefined) return EXIT_CODES.problem;
   const opened = await outside.openStack(loaded.config, first, {});
   try {
+    await printContext(loaded.config, outside);
     const found = await findReleased(command.target, { loaded, opened, outside });
     if (!found.ok) return showProblems(command, found.problems, outside);
     const { objects, isUnknown } = await release(found.value, command, outside);

@@ -1,3 +1,4 @@
+import { requireStack, type StackTraces } from "../../../agent/operations/presence.ts";
 import {
   type LeavingStack,
   readOwnParent,
@@ -54,7 +55,18 @@ export async function findReleased(target: string, scene: Scene): Promise<Parsed
     const expected = "an object ID such as Deployment.apps/shop/web, or the name of a stack";
     return invalid("arguments", `invalid object ID "${target}"`, expected);
   }
-  return findObject(id, scene);
+  const found = await findObject(id, scene);
+  // On the wrong cluster every object is absent or unmanaged.
+  if (found.ok && found.value.kind === "nothing" && found.value.outcome !== "refused") {
+    await requireStack(scene.loaded.config.stacks.map(({ name }) => tracesOf(name, scene)));
+  }
+  return found;
+}
+
+function tracesOf(name: string, scene: Scene): StackTraces {
+  const { applySetId, earlierNames, earlierSets, parent, ports } = leavingStack(name, scene);
+  const parents = [name, ...earlierNames].map((each) => parentId(each, parent.namespace));
+  return { name, parents, applySets: [applySetId, ...earlierSets], ports };
 }
 
 /** A name as the configuration takes it; an id holds a slash. */
@@ -68,6 +80,7 @@ async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> 
       "the stack to have mode: off, or to be removed from the configuration; neither deletes anything";
     return invalid(`stacks: ${name}`, what, expected);
   }
+  if (config !== undefined) await requireStack([tracesOf(name, scene)]);
   const stack = leavingStack(name, scene);
   const names = scene.loaded.config.stacks.map((each) => each.name);
   const unknown = config === undefined ? await findUnknownStack(stack, names) : undefined;

@@ -1,0 +1,48 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import type { ObjectId } from "../../core/object/object-id.ts";
+import { memberLabel } from "../runtime/selections.ts";
+import type { StackPorts, StackSetup } from "../runtime/setup.ts";
+import { readStateObject } from "../state/store.ts";
+
+/** What a stack leaves in a cluster, under its current and earlier names. */
+export interface StackTraces {
+  readonly name: string;
+  readonly parents: readonly ObjectId[];
+  readonly applySets: readonly string[];
+  readonly ports: Pick<StackPorts, "cluster" | "ownCluster">;
+}
+
+export function tracesOf({
+  config,
+  parent,
+  earlierParents,
+  rules,
+  ports,
+}: StackSetup): StackTraces {
+  return {
+    name: config.name,
+    parents: [parent, ...earlierParents],
+    applySets: [rules.applySetId, ...rules.earlierSets],
+    ports,
+  };
+}
+
+/**
+ * Stops a command that is aimed at the wrong cluster before it writes anything.
+ *
+ * @throws {ClusterError} `no-such-stack` unless the cluster has the state or a member of one of the stacks.
+ */
+export async function requireStack(stacks: readonly StackTraces[]): Promise<void> {
+  for (const { parents, ports } of stacks) {
+    for (const id of parents)
+      if ((await readStateObject(ports.ownCluster, id)) !== undefined) return;
+  }
+  for (const { applySets, ports } of stacks) {
+    if ((await ports.cluster.findKindsOf(memberLabel(...applySets))).kinds.length > 0) return;
+  }
+  const names = stacks.map(({ name }) => name).join(" or ");
+  throw new ClusterError(
+    "no-such-stack",
+    `nothing was changed: this cluster has no state and no objects of the stack ${names}`,
+  );
+}

@@ -1,0 +1,16 @@
+import { maskCredentials } from "../../core/base/masking.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { paintLines } from "../terminal/line.ts";
+import type { Outside } from "./outside.ts";
+
+/** Prints on stderr which kubeconfig context a command is about to write to. @throws {ClusterError} */
+export async function printContext(
+  config: AgentConfig,
+  { inspect, stderr }: Pick<Outside, "inspect" | "stderr">,
+): Promise<void> {
+  if (config.cluster.connect !== "kubeconfig") return;
+  const { server, context = "" } = await (await inspect(config)).findTarget();
+  const text = `using context ${context} (${maskCredentials(server)})`;
+  if (stderr.log === undefined) stderr.write(paintLines([[text]], stderr.palette));
+  else stderr.log.info(text);
+}
