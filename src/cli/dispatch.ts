@@ -19,6 +19,7 @@ import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
 import type { Outside } from "./context/outside.ts";
 import { loadTypedSource } from "./context/typed-source.ts";
 import { showProblems } from "./output/errors.ts";
+import { withTextWarnings } from "./output/warnings.ts";
 
 type Doing = Exclude<Command, { readonly text: string }>;
 
@@ -35,7 +36,10 @@ export async function runCommand(command: Doing, outside: Outside): Promise<numb
   if (command.name === "init") {
     return (await import("./commands/setup/init.ts")).initConfig(command, outside);
   }
-  if (command.name === "plan" || command.name === "sync") return runOnSource(command, outside);
+  if (command.name === "plan" || command.name === "sync") {
+    return runOnSource(command, withTextWarnings(command, outside));
+  }
+  if (command.name === "validate") return runOnStacks(command, withTextWarnings(command, outside));
   const namesObjects = "id" in command || "ids" in command || "target" in command;
   return namesObjects ? runOnObjects(command, outside) : runOnStacks(command, outside);
 }

@@ -123,9 +123,9 @@ stacks:
     "apps/scaler.yaml":
       "apiVersion: example.org/v1\nkind: PoolScaler\nmetadata: {name: a}\nspec: {pool: a}\n",
   });
-  const { code, stderr } = await lockstep(["validate", "."], { folder });
+  const { code, stdout } = await lockstep(["validate", "."], { folder });
   expect(code).toBe(0);
-  expect(stderr.split("\n").filter((line) => line.includes("spec.size"))).toEqual([
+  expect(stdout.split("\n").filter((line) => line.includes("spec.size"))).toEqual([
     expect.stringContaining(
       "spec.size of Pool.example.org/scaled/a is applied only when the object is created: PoolScaler.example.org/scaled/a sets it",
     ),

@@ -123,7 +123,12 @@ type OwnOptions =
       readonly isDryRun: boolean;
       readonly timeoutMs: number;
     }
-  | (PreviewOf & SourceOptions & { readonly name: "plan"; readonly isMarkdown?: true })
+  | (PreviewOf &
+      SourceOptions & {
+        readonly name: "plan";
+        readonly isMarkdown?: true;
+        readonly showsContent?: true;
+      })
   | { readonly name: "graph"; readonly format: Output | "mermaid" }
   | {
       readonly name: "validate";

@@ -159,7 +159,8 @@ function addCommands(program: Program): void {
       "--path <folder>",
       "plan a local folder instead of the stack's source; with a URL, the folder in it",
     )
-    .option(...TOKEN_ENV);
+    .option(...TOKEN_ENV)
+    .option("--show-content", "also print the fields of new objects");
   program
     .command("graph")
     .description("show the dependency graph by tier, as text, Mermaid or JSON");

@@ -119,6 +119,7 @@ function otherCommandOf(command: Program, values: Values): Command {
         ...previewOf(values),
         ...sourceOf(command, values),
         ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
+        ...(values["showContent"] === true ? { showsContent: true } : {}),
       };
     case "check":
       return { ...options, name, user: textOf(values, "as"), isSelf: values["self"] === true };

@@ -25,8 +25,11 @@ export async function showPlan(
   const stacks = await withStacks({ ...loaded, preview }, outside, async ({ stack }) =>
     previewStack(stack, { isOfRef: command.ref !== undefined, hasDiffs: true }),
   );
-  const render = command.isMarkdown === true ? renderMarkdown : renderPlan;
-  showDocument(command, { stacks }, outside, render);
+  showDocument(command, { stacks }, outside, (document, view) =>
+    command.isMarkdown === true
+      ? renderMarkdown(document)
+      : renderPlan(document, view, command.showsContent),
+  );
   return chooseExitCode({ stacks });
 }
 

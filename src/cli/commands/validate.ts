@@ -11,6 +11,7 @@ import type { Outside } from "../context/outside.ts";
 import { renderJson } from "../output/document.ts";
 import { renderProblems, showProblems } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
+import { warningLine } from "../output/warnings.ts";
 import { paintLines } from "../terminal/line.ts";
 
 /**
@@ -40,9 +41,7 @@ export async function validateManifests(
     const { lints, desired } = each.value;
     return [...lints, ...findScaledInGit(desired.manifests, stacks[index]?.ownership.autoscalers)];
   });
-  for (const { where, what } of remarks) {
-    outside.log.warn(`${where}: ${what}`);
-  }
+  const warnings = remarks.map(({ where, what }) => `${where}: ${what}`);
   const problems = checked.flatMap((each) =>
     each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
   );
@@ -50,9 +49,10 @@ export async function validateManifests(
   const manifests = checked.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
   const found = { problems, objects: manifests.length, ...describeLeftOut(leftOut) };
   if (command.output === "json") {
+    for (const warning of warnings) outside.log.warn(warning);
     // A document with problems has the form of every command's.
     outside.stdout(renderJson(problems.length > 0 ? { stacks: [], ...found } : found));
-  } else showFound(found, stacks.length, outside);
+  } else showFound({ ...found, warnings }, stacks.length, outside);
   return problems.length > 0 ? EXIT_CODES.problem : EXIT_CODES.inSync;
 }
 
@@ -61,15 +61,22 @@ interface Found {
   /** In the stacks without problems that keep a commit out. */
   readonly objects: number;
   readonly leftOut?: LeftOutStatus;
+  readonly warnings: readonly string[];
 }
 
-function showFound({ problems, objects, leftOut }: Found, stacks: number, outside: Outside): void {
+function showFound(found: Found, stacks: number, outside: Outside): void {
+  const { problems, objects, leftOut } = found;
+  const warnings = found.warnings.map(warningLine);
   const files = leftOut === undefined ? [] : [[explainLeftOut(leftOut)]];
   if (problems.length > 0) {
     const { palette } = outside.stderr;
-    outside.stderr.write(renderProblems(problems, palette) + paintLines(files, palette));
+    outside.stderr.write(
+      paintLines(warnings, palette) +
+        renderProblems(problems, palette) +
+        paintLines(files, palette),
+    );
     return;
   }
   const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
-  outside.stdout(paintLines([[counts], ...files], outside.palette));
+  outside.stdout(paintLines([...warnings, [counts], ...files], outside.palette));
 }

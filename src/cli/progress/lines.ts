@@ -1,3 +1,4 @@
+import { groupBy } from "../../core/base/group-by.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import type {
   DriftStatus,
@@ -41,6 +42,7 @@ export function progressLines(
   if (previous === next) return [];
   const { nowMs } = times;
   const step = { previous, next: tellOnce(next), nowMs, name: nameObjects(next) };
+  if (next.notEnforcing !== undefined) return tellOutage(step);
   return [
     ...tellCommit(step),
     ...tellFaults(step),
@@ -93,6 +95,14 @@ interface ProgressStep extends Wording {
   readonly next: StackStatus;
 }
 
+/** The objects of such a status are old, so only the errors are news. */
+function tellOutage(step: ProgressStep): readonly string[] {
+  const { previous, next } = step;
+  const errors = tellFaults(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
+  const isNews = previous?.notEnforcing === undefined;
+  return isNews ? [...errors, paintLine(summarizeStack(next), PLAIN)] : errors;
+}
+
 function tellCommit({ previous, next }: ProgressStep): readonly string[] {
   const before = previous?.revision ?? "";
   if (next.revision === "" || next.revision === before || isOff(next)) return [];
@@ -124,9 +134,39 @@ function tellTiers(step: ProgressStep): readonly string[] {
       withoutReady(next.objects).every((each) => each.tier !== tier || isSettled(each));
     return [
       ...(isReleased ? [`tier ${tier} is no longer held`] : []),
-      ...members.flatMap((object) => tellObject(object, before.get(object.id), step)),
+      ...joinAlike(
+        members.flatMap((object) => tellObject(object, before.get(object.id), step)),
+        next,
+      ),
       ...(isReady ? [`tier ${tier} is ready`] : []),
     ];
+  });
+}
+
+/** A line about one object. */
+interface ObjectNews {
+  readonly name: string;
+  readonly text: string;
+  /** What the line says when it stands for several objects. Stalls and skips have none, and are always listed. */
+  readonly plural?: string | undefined;
+}
+
+/** Up to this size, a stack gets a line for every change of every object. */
+const SMALL_STACK_MAX = 20;
+
+/** In a larger stack, more objects than this with the same news share one line. */
+const ALIKE_MAX = 3;
+
+function joinAlike(news: readonly ObjectNews[], { objects }: StackStatus): readonly string[] {
+  const isSmall = objects.length <= SMALL_STACK_MAX;
+  const groups = groupBy(news, (each) => (isSmall ? each : (each.plural ?? each)));
+  return [...groups.values()].flatMap((alike) => {
+    const [first] = alike;
+    const count = new Set(alike.map(({ name }) => name)).size;
+    if (first?.plural === undefined || alike.length <= ALIKE_MAX || count === 1) {
+      return alike.map(({ name, text }) => `${name} ${text}`);
+    }
+    return [`${first.name} and ${count - 1} more ${first.plural}`];
   });
 }
 
@@ -138,14 +178,19 @@ function tellObject(
   object: ObjectStatus,
   before: ObjectStatus | undefined,
   step: ProgressStep,
-): readonly string[] {
+): readonly ObjectNews[] {
   const name = step.name(object.id);
   const blockers = findNew(object.blockers, before?.blockers, blockerIdentity);
   const isApplied = wasApplied(object, before, step);
   const hasMoved = object.phase !== before?.phase && !isNoMove(object, step);
+  const applied = `applied${takeOverText(object)}`;
   return [
-    ...(isApplied ? [`${name} is applied${takeOverText(object)}`] : []),
-    ...blockers.map((each) => `${name} ${describeBlocker(each, step)}`),
+    ...(isApplied ? [{ name, text: `is ${applied}`, plural: `are ${applied}` }] : []),
+    ...blockers.map((each) => ({
+      name,
+      text: describeBlocker(each, step),
+      plural: `are held (${each.reason})`,
+    })),
     ...(hasMoved ? tellPhase(object, { name, isApplied, nowMs: step.nowMs }) : []),
   ];
 }
@@ -158,6 +203,8 @@ function wasApplied(
 ): boolean {
   // What was deleted to be made anew names no commit until it is there again.
   if (appliedRevision === "") return false;
+  // A suspended stack lists what it would apply.
+  if (previous === undefined && next.suspended !== undefined) return false;
   return previous === undefined
     ? action === "apply" && appliedRevision === next.revision
     : appliedRevision !== (before?.appliedRevision ?? "");
@@ -187,24 +234,25 @@ function takeOverText({ takesOver = [] }: ObjectStatus): string {
 const PHASE_WORDS: Readonly<Record<Phase, string | undefined>> = {
   Pending: undefined,
   DelayingChanges: undefined,
-  ApplyingChanges: "is rolling out",
-  Ready: "is ready",
-  Stalled: "is stalled",
-  Done: "is done",
-  Skipped: "is skipped",
-  Pruning: "is being pruned",
+  ApplyingChanges: "rolling out",
+  Ready: "ready",
+  Stalled: "stalled",
+  Done: "done",
+  Skipped: "skipped",
+  Pruning: "being pruned",
 };
 
 function tellPhase(
   object: ObjectStatus,
   seen: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
-): readonly string[] {
+): readonly ObjectNews[] {
   const words = PHASE_WORDS[object.phase];
   if (words === undefined || (seen.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object.version) : "";
   const cause = whyOf(object, seen.nowMs);
   const about = version === "" ? "" : ` (${version})`;
-  return [`${seen.name} ${words}${about}${cause === undefined ? "" : `, ${cause}`}`];
+  const text = `is ${words}${about}${cause === undefined ? "" : `, ${cause}`}`;
+  return [{ name: seen.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
 }
 
 /** The cause of a stall, or who has it skipped and until when. */

@@ -6,11 +6,11 @@ import type {
   StatusDocument,
 } from "../../core/documents/status-document.ts";
 import { isOff, isTipRefused } from "../../core/documents/status-predicates.ts";
-import { explainLeftOut } from "../../core/messages/errors.ts";
+import { explainFailedRequests, explainLeftOut } from "../../core/messages/errors.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
-import { listDetails, type Wording } from "./descriptions.ts";
+import { describeBlocker, listDetails, type Wording } from "./descriptions.ts";
 import { listRemarks } from "./remarks.ts";
 import { listFaults, tellOnce } from "./summary.ts";
 
@@ -36,9 +36,27 @@ type Verb = (typeof VERBS)[number];
  * What a sync would do, for people: first what would be taken over from other managers, then by tier, then the counts.
  * Objects that would stay as they are, are only counted.
  */
-export function renderPlan({ stacks }: StatusDocument, view: View): string {
-  const sections = stacks.map((stack) => listPlan(withoutGone(tellOnce(stack)), view.nowMs));
-  return paintSections(sections, view.palette);
+export function renderPlan(
+  { stacks }: StatusDocument,
+  { nowMs, palette }: View,
+  showsContent = false,
+): string {
+  const sections = stacks.map((stack) =>
+    listPlan(withoutGone(tellOnce(stack)), nowMs, showsContent),
+  );
+  return paintSections(sections, palette);
+}
+
+/** A plan with more lines than this may not fit on a screen, so its counts are also printed at the top. */
+const SHORT_PLAN_LINES_MAX = 40;
+
+/** In a plan with more objects than this, a new object that is held names only its first blocker. */
+const DETAILED_OBJECTS_MAX = 20;
+
+interface PlanView extends Wording {
+  /** `--show-content`: new objects are listed with their fields and all their blockers. */
+  readonly showsContent: boolean;
+  readonly isLarge: boolean;
 }
 
 /** What is gone carries nothing that was applied; where nothing is written, no request tells that it would be made. */
@@ -51,14 +69,15 @@ function withoutGone(stack: StackStatus): StackStatus {
   return { ...stack, objects };
 }
 
-function listPlan(stack: StackStatus, nowMs: number): readonly Line[] {
+function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): readonly Line[] {
   const moved = stack.objects.filter((object) => verbOf(object) !== undefined);
   const taken = moved.filter(isTakenOver);
   const others = moved.filter((object) => !isTakenOver(object));
-  const view = { name: nameObjects(stack), nowMs };
+  const isLarge = moved.length > DETAILED_OBJECTS_MAX;
+  const view = { name: nameObjects(stack), nowMs, showsContent, isLarge };
   const { leftOut } = stack;
-  return [
-    [{ text: stack.name, tone: "strong" }, ": ", headlineOf(stack)],
+  const counts = [`  ${hasLooked(stack) ? countsText(stack) : "no plan"}; nothing was written`];
+  const details: readonly Line[] = [
     ...listFaults(stack),
     ...(taken.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...taken.flatMap((object) => listObject(object, view)),
@@ -68,7 +87,12 @@ function listPlan(stack: StackStatus, nowMs: number): readonly Line[] {
     ]),
     ...listRemarks(stack, { nowMs, tense: "planned" }),
     ...(leftOut === undefined ? [] : [[`  ${explainLeftOut(leftOut)}`]]),
-    [`  ${hasLooked(stack) ? countsText(stack) : "no plan"}; nothing was written`],
+  ];
+  return [
+    [{ text: stack.name, tone: "strong" }, ": ", headlineOf(stack)],
+    ...(details.length > SHORT_PLAN_LINES_MAX ? [counts] : []),
+    ...details,
+    counts,
   ];
 }
 
@@ -84,7 +108,7 @@ function headlineOf(stack: StackStatus): string {
     const rest = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
     return `${shortCommit(tip)} would not be applied, it has ${count}${rest}`;
   }
-  if (!hasLooked(stack)) return "no plan, because the cluster or the repository could not be read";
+  if (!hasLooked(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
   if (isOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
   return `what a sync of ${shortCommit(revision)} would do${conditionOf(stack)}`;
 }
@@ -150,12 +174,17 @@ function writeVerbOf({ action, appliedRevision, writes = [] }: ObjectStatus): Ve
   return appliedRevision === "" ? "create" : "change";
 }
 
-function listObject(object: ObjectStatus, view: Wording): readonly Line[] {
+function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   const { takesOver = [] } = object;
   const verb = verbOf(object) ?? "skip";
   const from = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
   const then = verb === "hold" && from !== "" ? `, then take it over${from}` : from;
   const version = describeVersion(object.version);
+  // A new object that is held has no diff.
+  const isNew =
+    object.diff === undefined ? object.appliedRevision === "" : object.diff.isNew === true;
+  const isBrief = isNew && !view.showsContent;
+  const isOneLine = isBrief && view.isLarge;
   return [
     [
       "    would ",
@@ -163,10 +192,16 @@ function listObject(object: ObjectStatus, view: Wording): readonly Line[] {
       ` ${view.name(object.id)}${then}${restartText(object)}`,
       version === "" ? "" : ` (${version})`,
       isUnwritten(object) ? ": observed, not written" : "",
+      isOneLine ? firstBlockerText(object, view) : "",
     ],
-    ...listDetails(object, view),
-    ...listDiff(object),
+    ...listDetails(isOneLine ? { ...object, blockers: [] } : object, view),
+    ...(isBrief ? [] : listDiff(object)),
   ];
+}
+
+function firstBlockerText({ blockers: [first, ...more] }: ObjectStatus, view: Wording): string {
+  if (first === undefined) return "";
+  return `: ${describeBlocker(first, view)}${more.length === 0 ? "" : `, and ${more.length} more`}`;
 }
 
 const DIFF_LINES_MAX = 200;

@@ -263,3 +263,26 @@ describe("one change, one line", () => {
     expect(lines(from, to)).toEqual(told.map((line) => `shop: ${line}`));
   });
 });
+
+describe("a large stack", () => {
+  const ready = Array.from({ length: 30 }, (_, index) => objectStatus(`ConfigMap/shop/c${index}`));
+  function changed(count: number, change: Partial<ObjectStatus>): readonly string[] {
+    const objects = ready.map((each, index) => (index < count ? { ...each, ...change } : each));
+    return lines(stackStatus({ objects: ready }), stackStatus({ objects, inSync: false }));
+  }
+
+  test("more than three objects with the same news share a line", () => {
+    expect(changed(3, { phase: "ApplyingChanges" })).toHaveLength(3);
+    expect(changed(4, { phase: "ApplyingChanges" })).toEqual([
+      "shop: ConfigMap/shop/c0 and 3 more are rolling out",
+    ]);
+    expect(changed(30, { phase: "DelayingChanges", blockers: [behind] })).toEqual([
+      "shop: ConfigMap/shop/c0 and 29 more are held (VersionBehind)",
+    ]);
+  });
+
+  test("each stall keeps its own line and cause", () => {
+    const cause = { pod: "p", reason: "CrashLoopBackOff", message: "" };
+    expect(changed(5, { phase: "Stalled", cause })).toHaveLength(5);
+  });
+});

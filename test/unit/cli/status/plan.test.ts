@@ -172,10 +172,10 @@ test.each([
     stack: stackStatus({
       inSync: false,
       revision: "",
-      refusals: [{ id: "", code: "unreachable", message: "no answer" }],
+      refusals: [{ id: "", code: "unreachable", message: "no answer", service: "cluster" }],
     }),
     lines: [
-      "shop: no plan, because the cluster or the repository could not be read",
+      "shop: no plan, because a request to the cluster failed (unreachable)",
       "  error: no answer (unreachable); check the address and the network; will retry",
       "  no plan; nothing was written",
     ],
@@ -294,4 +294,20 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
   },
 ])("the summary counts $title", ({ stack, counts }) => {
   expect(text(stackStatus(stack)).split("\n").at(-2)).toBe(`  ${counts}; nothing was written`);
+});
+
+test.each([
+  [20, 43],
+  [21, 23],
+])("a plan of %i new objects that are held has %i lines below its headline", (count, length) => {
+  const objects = Array.from({ length: count }, (_, index) =>
+    objectStatus(`${KB}-${index}`, {
+      action: "hold",
+      appliedRevision: "",
+      blockers: [blockerStatus(ES)],
+    }),
+  );
+  const lines = text(stackStatus({ objects })).trimEnd().split("\n").slice(1);
+  expect(lines.filter((line) => line.includes("waits for"))).toHaveLength(count);
+  expect(lines).toHaveLength(length);
 });

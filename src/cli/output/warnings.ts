@@ -1,0 +1,23 @@
+import { maskCredentials } from "../../core/base/masking.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import type { Outside } from "../context/outside.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
+
+/** A warning about the configuration or the manifests, as a line of a command's text. */
+export function warningLine(text: string): Line {
+  return [{ text: "warning", tone: "wait" }, `: ${maskCredentials(text)}`];
+}
+
+/**
+ * The context for a command that checks input. With text output, what the command itself warns of is printed as text, also
+ * in a pipe. The log of the agent's parts keeps its format.
+ */
+export function withTextWarnings({ output }: CommandOptions, outside: Outside): Outside {
+  const { log, stderr } = outside;
+  if (output !== "text" || stderr.log !== undefined) return outside;
+  function warn(message: string, fields?: Parameters<typeof log.warn>[1]): void {
+    const stack = typeof fields?.["stack"] === "string" ? `${fields["stack"]}: ` : "";
+    stderr.write(paintLines([warningLine(stack + message)], stderr.palette));
+  }
+  return { ...outside, log: { ...log, warn } };
+}
