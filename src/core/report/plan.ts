@@ -29,7 +29,10 @@ interface ReportInput {
   /** Epoch milliseconds; `undefined` when this process has made no commit. */
   readonly lastCommitAtMs: number | undefined;
   readonly everyMs: number;
-  readonly status: Pick<StackStatus, "revision" | "objects" | "fights" | "orphans" | "restarts">;
+  readonly status: Pick<
+    StackStatus,
+    "revision" | "objects" | "fights" | "orphans" | "restarts" | "suspended"
+  >;
   readonly graph: Graph;
 }
 
@@ -94,10 +97,19 @@ function dueOf(
 ): number | undefined {
   // Before the first look nothing can be said, least of all that something is gone.
   if (queue.present === undefined) return undefined;
+  if (input.status.suspended !== undefined && isReopened(chosen, previous)) return input.nowMs;
   const afterCommitMs = afterPause(input.lastCommitAtMs, input);
   if (chosen.hasNews) return afterCommitMs;
   const isClosing = queue.present.length === 0 && previous?.drift === "found";
   return isClosing ? Math.max(afterCommitMs, afterPause(queue.lastFoundAtMs, input)) : undefined;
+}
+
+/** Whether the report calls a change reverted that is live again, as when a hot-fix is repeated after a suspension. */
+function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefined): boolean {
+  const listed = byIdentity(previous?.entries ?? []);
+  return entries.some(
+    (entry) => entry.state === "open" && listed.get(driftIdentity(entry))?.state === "reverted",
+  );
 }
 
 function afterPause(

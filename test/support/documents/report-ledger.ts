@@ -18,6 +18,7 @@ export class Ledger {
   #queue: ReportQueue = EMPTY_QUEUE;
   #lastCommitAtMs: number | undefined;
   isDown = false;
+  isSuspended = false;
 
   /** Looks at that minute, or only asks again when no drifts are given. Drifts are written `name=value action`. */
   at(minute: number, ...written: readonly [(readonly string[])?]): string {
@@ -41,7 +42,13 @@ export class Ledger {
       nowMs: minute * MINUTE_MS,
       lastCommitAtMs: this.#lastCommitAtMs,
       everyMs: EVERY_MS,
-      status: { revision: "c0ffee", objects: [], fights: [], orphans: [] },
+      status: {
+        revision: "c0ffee",
+        objects: [],
+        fights: [],
+        orphans: [],
+        ...(this.isSuspended && { suspended: { reason: "", since: "", until: "" } }),
+      },
       graph: graphOf("ConfigMap/shop/a"),
     });
   }

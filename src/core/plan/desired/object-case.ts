@@ -148,7 +148,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
   const mode = modeOf(manifest, look.rules);
   const takeOver = findTakeOver(manifest, { live, owner, memory: remembered }, look);
   const revision = findAppliedRevision({ live, owner, memory: remembered }, look);
-  const digest = appliedDigestOf(live) ?? remembered.appliedDigest;
+  const digest = readAppliedDigest(live, remembered, look.rules);
   const applied = findAppliedManifest(manifest, { revision, digest }, look);
   const { wanted, lastApplied, released, lints, hasOwnedReleases } = buildIntents(
     { manifest, applied, live },
@@ -334,6 +334,27 @@ export function readWrittenRevision(
   if (written === undefined || remembered === "" || written === remembered) return written;
   const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
   return isOurs ? written : undefined;
+}
+
+const RENDERED_PATH = metadataPath("annotations", CONTROL_KEYS.rendered);
+
+/**
+ * The digest of the last applied manifest. Like the revision, it is taken from memory if another client has overwritten it:
+ * `kubectl rollout undo` restores the annotations of an earlier ReplicaSet.
+ */
+export function readAppliedDigest(
+  live: JsonObject | undefined,
+  { appliedDigest, appliedRevision }: ObjectMemory,
+  rules: StackRules,
+): string | undefined {
+  const written = appliedDigestOf(live);
+  if (live === undefined || written === undefined || written === appliedDigest)
+    return appliedDigest;
+  const isTrusted =
+    findOwners(live, RENDERED_PATH).some((entry) => isOwnEntry(entry, rules.manager)) ||
+    (appliedDigest === undefined &&
+      readWrittenRevision(live, appliedRevision, rules) !== undefined);
+  return isTrusted ? written : appliedDigest;
 }
 
 /** Whether the desired or the applied manifest was rendered from secret values. */

@@ -1,7 +1,6 @@
 import { findUnadoptable } from "../../adopt/eligibility.ts";
 import type { ObjectAction } from "../../documents/status-document.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
-import { appliedDigestOf } from "../../inputs/render-digest.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isTerminating, uidOf } from "../../object/live-object.ts";
@@ -10,7 +9,12 @@ import { standingOf } from "../../ownership/rules/allow-rules.ts";
 import { readVersions, type VersionReading } from "../../rollout/versions/running.ts";
 import type { World } from "../context/world.ts";
 import { rememberEnd } from "../desired/job-end.ts";
-import { holdsSecrets, type ObjectCase, readWrittenRevision } from "../desired/object-case.ts";
+import {
+  holdsSecrets,
+  type ObjectCase,
+  readAppliedDigest,
+  readWrittenRevision,
+} from "../desired/object-case.ts";
 import { bodyToTry } from "../desired/request-body.ts";
 import { learnReceiptKind } from "../drift/detection.ts";
 import { isWritable } from "../drift/revert.ts";
@@ -123,7 +127,7 @@ function learnLook(
     verified: decision.drift.verified,
     receipt: learnReceiptKind(item, decision.drift),
     uid: lasting === undefined ? item.memory.uid : uidOf(lasting),
-    appliedDigest: appliedDigestOf(lasting) ?? item.memory.appliedDigest,
+    appliedDigest: readAppliedDigest(lasting, item.memory, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.memory.preflight,
     ended: rememberEnd(item),

@@ -195,3 +195,12 @@ describe("the agent was restarted", () => {
     expect(ledger.at(20, [])).toBe("keep");
   });
 });
+
+test("a hot-fix that is repeated in a suspended stack corrects the report at once", () => {
+  const ledger = new Ledger();
+  expect(ledger.at(0, ["a=1 reverted"])).toBe("commit found: a=1 reverted");
+  expect(ledger.at(1, ["a=1 open"])).toBe("wait until 5");
+  ledger.isSuspended = true;
+  expect(ledger.at(2, ["a=1 open"])).toBe("commit found: a=1 open");
+  expect(ledger.at(3, ["a=1 open", "b=1 open"])).toBe("wait until 7");
+});
