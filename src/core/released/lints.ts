@@ -22,7 +22,7 @@ export function describeRelease(
       const who =
         by.by === "ignore"
           ? "an ignore rule covers it"
-          : `${by.holder} sets it; remove it from the manifest`;
+          : `${by.holder} sets it; ${by.advice ?? "remove it from the manifest"}`;
       return `${named} is applied only when the object is created: ${who}`;
     });
   const whole = atomic.map(

@@ -19,6 +19,8 @@ export interface ReleasedPath {
   readonly holder: string;
   /** Git gives only an empty value, which the API server may require, so there is nothing to warn about. */
   readonly isPlaceholder?: true;
+  /** What to do if Git sets the path, where removing it from the manifest is not the answer. */
+  readonly advice?: string;
 }
 
 /** What gave the path (text of `formatPath`) up; `undefined`: nothing did. */

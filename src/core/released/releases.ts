@@ -17,6 +17,8 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findGovernedPaths, type Scaler } from "./autoscalers.ts";
+import { findReplacedPorts } from "./flagger-ports.ts";
+import { findMarkedPaths } from "./live-marks.ts";
 import { type FilledObject, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
 import { type IgnoreRule, nameIgnoreRule, type ReleasedPath } from "./released-path.ts";
 
@@ -78,6 +80,8 @@ export function findReleased(object: ReleasingObject, grounds: ReleaseGrounds): 
   const injected = [
     ...findInjectedPaths(object.id, object.body),
     ...findFilledPlaceholders(object, grounds.ownership),
+    ...findMarkedPaths(object, grounds.ownership),
+    ...(grounds.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
   ];
   const isNothing = [rules, scalers, injected].every((each) => each.length === 0);
   if (isNothing && !isUnlisted) return NOTHING_RELEASED;

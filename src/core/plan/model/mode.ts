@@ -1,5 +1,6 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { isMode, type Mode } from "../../base/mode.ts";
+import { findMark, type Mark, nameMark } from "../../catalogue/marks/matching.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId } from "../../object/object-id.ts";
@@ -8,6 +9,8 @@ import { kindKey, type ObjectId } from "../../object/object-id.ts";
 export interface ChosenMode {
   readonly mode: Mode;
   readonly origin: "object" | "kind" | "stack";
+  /** The other tool's label or annotation that sets it, in words. */
+  readonly mark?: string;
 }
 
 /** What the config says of modes. */
@@ -20,12 +23,18 @@ export interface ModeRules {
 /**
  * The mode of one object of Git: the most specific one wins, its annotation before that of its kind before that of the stack.
  * Only a stack that is `off` is off as a whole. An annotation that is no mode counts as none here: the object is refused for it.
+ * Another tool's mark only restricts the mode of the kind or stack, so it creates nothing in a stack that observes.
  */
 export function modeOf(
   manifest: { readonly id: ObjectId; readonly body: JsonObject },
   rules: ModeRules,
 ): ChosenMode {
-  return chooseMode(manifest.id, modeIn(manifest.body), rules);
+  const chosen = chooseMode(manifest.id, annotatedMode(manifest.body), rules);
+  const mark = chosen.origin === "object" ? undefined : findModeMark(manifest.body);
+  if (mark === undefined || chosen.mode === "off") return chosen;
+  const mode = modeOfMark(mark);
+  if (chosen.mode === "observe" && mode === "create-only") return chosen;
+  return { mode, origin: "object", mark: nameMark(mark) };
 }
 
 /** The same, where only the annotation is known. */
@@ -37,13 +46,27 @@ export function chooseMode(id: ObjectId, own: Mode | undefined, rules: ModeRules
   return { mode: rules.mode, origin: "stack" };
 }
 
-/** What the annotation of a manifest says. */
+/** The mode that a manifest asks for, by Lockstep's annotation or else by another tool's mark. */
 export function modeIn(body: JsonObject): Mode | undefined {
+  const mark = findModeMark(body);
+  return annotatedMode(body) ?? (mark && modeOfMark(mark));
+}
+
+function findModeMark(body: JsonObject): Mark | undefined {
+  return findMark(body, ["unmanaged"]) ?? findMark(body, ["create-once", "hands-off"]);
+}
+
+function modeOfMark({ effect }: Mark): Mode {
+  return effect === "unmanaged" ? "off" : "create-only";
+}
+
+function annotatedMode(body: JsonObject): Mode | undefined {
   const text = annotationOf(body, CONTROL_KEYS.mode);
   return text !== undefined && isMode(text) ? text : undefined;
 }
 
 /** What says so, as the end of a sentence about the mode. */
-export function originText({ origin }: ChosenMode): string {
+export function originText({ origin, mark }: ChosenMode): string {
+  if (mark !== undefined) return ` (set by ${mark})`;
   return { object: " (set by annotation)", kind: " (set for its kind)", stack: "" }[origin];
 }

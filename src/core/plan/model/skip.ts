@@ -1,13 +1,16 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { maskCredentials, shortText } from "../../base/masking.ts";
 import { parseTime } from "../../base/time.ts";
+import { explainUnsupported, type Mark, nameMark } from "../../catalogue/marks/matching.ts";
 import { attribute } from "../../drift/attribution.ts";
 import { findOwners, metadataPath } from "../../inventory/membership.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
+import { findLiveMarks } from "../../released/live-marks.ts";
 
 /** A person's word on a live object: hands off. */
 export interface Skip {
+  /** The key of the skip label, or of another tool's label or annotation. */
   readonly label: string;
   /** The field manager that set the label; empty when nobody is recorded. */
   readonly by: string;
@@ -31,20 +34,48 @@ export interface SkipRules {
   readonly allowSkip: boolean;
   /** Keys of further labels that mean the same. */
   readonly skipLabels: readonly string[];
+  /** Lockstep's field manager and its earlier names. */
+  readonly manager: string;
+  readonly renamedFrom: readonly string[];
 }
 
 const NOTHING: SkipFinding = { skip: undefined, notes: [] };
 
 /**
- * Whether a live object says that nobody writes it: a skip label that is exactly `"true"`. It ends at the time of the annotation
- * `skip-until`; one that is no time does not end it, because whoever set the label wants no writes.
+ * Whether the live object asks not to be written, by a skip label or by another tool's mark.
+ *
+ * @param git The manifest. A mark that it has too sets the object's mode instead.
  */
 export function findSkip(
   live: JsonObject | undefined,
   rules: SkipRules,
   nowMs: number,
+  git: JsonObject = {},
 ): SkipFinding {
   if (live === undefined) return NOTHING;
+  const byLabel = findLabelSkip(live, rules, nowMs);
+  const marks = findLiveMarks(live, git, rules);
+  if (byLabel.skip !== undefined || marks.length === 0) return byLabel;
+  const unsupported = marks.filter(({ effect }) => effect === "unsupported");
+  const notes = [...byLabel.notes, ...unsupported.map(explainUnsupported)];
+  const mark = marks.find(({ effect }) => STOPS_UPDATES.has(effect));
+  if (mark === undefined) return { skip: undefined, notes };
+  if (!rules.allowSkip) {
+    const denied = `${nameMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
+    return { skip: undefined, notes: [...notes, denied] };
+  }
+  const setter = setterOf(live, mark.key, mark.field);
+  return { skip: { label: mark.key, ...setter, until: "", endsAtMs: undefined }, notes };
+}
+
+const STOPS_UPDATES: ReadonlySet<Mark["effect"]> = new Set([
+  "create-once",
+  "hands-off",
+  "unmanaged",
+]);
+
+/** The label must be exactly `"true"`. It ends at `skip-until`; an invalid time does not end it. */
+function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipFinding {
   const until = annotationOf(live, CONTROL_KEYS.skipUntil);
   const labels = [CONTROL_KEYS.skip, ...rules.skipLabels].flatMap((key) => {
     const value = labelOf(live, key);
@@ -79,13 +110,18 @@ function timeSkip(
     const ended = `its skip expired at ${shortText(until ?? "")}; remove label ${label}`;
     return { skip: undefined, notes: [ended] };
   }
-  const skip = { label, ...setterOf(live, label), until: shortText(until ?? ""), endsAtMs };
+  const skip = {
+    label,
+    ...setterOf(live, label, "labels"),
+    until: shortText(until ?? ""),
+    endsAtMs,
+  };
   if (until === undefined || endsAtMs !== undefined) return { skip, notes: [] };
   const fault = `annotation ${CONTROL_KEYS.skipUntil} is "${shortText(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
   return { skip, notes: [fault] };
 }
 
-function setterOf(live: JsonObject, label: string): Pick<Skip, "by" | "at"> {
-  const { manager, at } = attribute(findOwners(live, metadataPath("labels", label)));
+function setterOf(live: JsonObject, key: string, field: Mark["field"]): Pick<Skip, "by" | "at"> {
+  const { manager, at } = attribute(findOwners(live, metadataPath(field, key)));
   return { by: maskCredentials(manager), at };
 }

@@ -1,5 +1,7 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
+import { findMark, nameMark } from "../../catalogue/marks/matching.ts";
+import type { Effect } from "../../catalogue/marks/protections.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, idOf } from "../../object/live-object.ts";
@@ -20,7 +22,7 @@ export function findKeepReason(
   if (sibling !== undefined) return `it is moving to stack ${sibling.name}`;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
-  const mark = findKeepingMark(object);
+  const mark = findPruneBan(object);
   if (mark !== undefined) return mark;
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
@@ -38,46 +40,32 @@ const PROTECTED_KINDS: ReadonlySet<string> = new Set([
   "PersistentVolumeClaim",
 ]);
 
-/**
- * Annotations of other tools that mean the same as `lockstep.dev/prune: disabled`, by key.
- *
- * @see https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-apply-behavior-of-resources
- * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#no-prune-resources
- * @see https://kubernetes.io/docs/reference/labels-annotations-taints/
- */
-const KEEPING: ReadonlyMap<string, (value: string) => boolean> = new Map([
-  [CONTROL_KEYS.prune, (value: string) => value === "disabled"],
-  ["kustomize.toolkit.fluxcd.io/prune", (value: string) => value === "disabled"],
-  ["client.lifecycle.config.k8s.io/deletion", (value: string) => value === "detach"],
-  ["cli-utils.sigs.k8s.io/on-remove", (value: string) => value === "keep"],
-  ["helm.sh/resource-policy", (value: string) => value.trim().toLowerCase() === "keep"],
-  ["argocd.argoproj.io/sync-options", (value: string) => hasOption(value, "Prune=false")],
-]);
+const KEEPING: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
 /** Whether an object of the kind is deleted by nobody's mere silence. */
 export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
   return PROTECTED_KINDS.has(kindKey(id));
 }
 
-/**
- * The annotation that says that an object is not to be deleted, in words; `undefined`: none does. Of ours any value does: whoever
- * wrote it did so to keep the object.
- */
+/** The mark that forbids deleting an object that is still in Git, as a recreate would; `undefined` if there is none. */
 export function findKeepingMark(object: JsonObject): string | undefined {
-  const key = [...KEEPING].find(([each, keeps]) => keeps(annotationOf(object, each) ?? ""))?.[0];
-  return key === undefined
-    ? findKeepingFault(object)
-    : `annotation ${key} protects it from deletion`;
+  const mark = findMark(object, ["confirm"]);
+  return findPruneBan(object) ?? (mark && `${nameMark(mark)} allows only a confirmed prune`);
 }
 
-/** What is wrong with our own annotation that says so, and what is expected; `undefined`: nothing. */
+/** Any value of Lockstep's own annotation counts, because its author meant to keep the object. */
+function findPruneBan(object: JsonObject): string | undefined {
+  const own = { field: "annotations", key: CONTROL_KEYS.prune } as const;
+  const mark = annotationOf(object, own.key) === "disabled" ? own : findMark(object, KEEPING);
+  return mark === undefined
+    ? findKeepingFault(object)
+    : `${nameMark(mark)} protects it from deletion`;
+}
+
+/** What is wrong with the value of `lockstep.dev/prune`; `undefined` if nothing is. */
 export function findKeepingFault(object: JsonObject): string | undefined {
   const key = CONTROL_KEYS.prune;
   const value = annotationOf(object, key);
-  if (value === undefined || KEEPING.get(key)?.(value) === true) return undefined;
+  if (value === undefined || value === "disabled") return undefined;
   return `annotation ${key} is "${shortText(value)}", expected "disabled" or none; the object is not deleted while the annotation is set`;
-}
-
-function hasOption(options: string, option: string): boolean {
-  return options.split(",").some((each) => each.trim() === option);
 }

@@ -3,7 +3,7 @@ import { findSkip, type SkipRules } from "../../../../../src/core/plan/model/ski
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt } from "../../../../support/plan/look-builder.ts";
+import { appliedAt, rulesOf } from "../../../../support/plan/look-builder.ts";
 
 const NOW_MS = Date.parse("2026-03-01T12:00:00Z");
 const SKIP = "lockstep.dev/skip-reconciliation";
@@ -20,7 +20,7 @@ function brief({ labels = {}, until, rules }: Row): readonly string[] {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   const applied = appliedAt(manifest("ConfigMap/shop/a"));
   const live = editObject(applied, "kubectl-label", { metadata: { labels, annotations } });
-  const { skip, notes } = findSkip(live, { allowSkip: true, skipLabels: [], ...rules }, NOW_MS);
+  const { skip, notes } = findSkip(live, rulesOf(rules), NOW_MS);
   if (skip === undefined) return ["written", ...notes];
   const end = skip.endsAtMs === undefined ? "no end" : `${skip.endsAtMs - NOW_MS} ms`;
   return [`skipped by ${skip.by} (${skip.label}), ${end}`, ...notes];
@@ -99,8 +99,7 @@ test.each<Row>([
 });
 
 test("what is not there is not skipped", () => {
-  const rules = { allowSkip: true, skipLabels: [] };
-  expect(findSkip(undefined, rules, NOW_MS)).toEqual({ skip: undefined, notes: [] });
+  expect(findSkip(undefined, rulesOf(), NOW_MS)).toEqual({ skip: undefined, notes: [] });
 });
 
 test("whoever applied the label later did not set it", () => {
@@ -110,6 +109,6 @@ test("whoever applied the label later did not set it", () => {
     rawEntry("argocd-controller/Apply", fields, { time: "2026-02-01T00:00:00Z" }),
     rawEntry("kubectl-label", fields),
   ]);
-  const { skip } = findSkip(live, { allowSkip: true, skipLabels: [] }, NOW_MS);
+  const { skip } = findSkip(live, rulesOf(), NOW_MS);
   expect([skip?.by, skip?.at]).toEqual(["kubectl-label", "2026-01-01T00:00:00Z"]);
 });

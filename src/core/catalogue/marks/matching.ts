@@ -1,0 +1,68 @@
+import { groupBy } from "../../base/group-by.ts";
+import { type JsonObject, objectAt } from "../../object/json.ts";
+import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
+
+/** A protection that an object has, as a label or as an annotation. */
+export interface Mark extends Protection {
+  readonly field: "labels" | "annotations";
+}
+
+const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
+
+/** The values that Go's `strconv.ParseBool` reads as true. */
+const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
+
+/** The protections of a manifest or a live object, matched as each tool matches them. */
+export function findMarks(object: JsonObject): readonly Mark[] {
+  const marks: Mark[] = [];
+  for (const field of ["annotations", "labels"] as const) {
+    const entries = objectAt(object, "metadata", field) ?? {};
+    for (const key of Object.keys(entries)) {
+      const value = entries[key];
+      if (typeof value !== "string") continue;
+      for (const each of BY_KEY.get(key) ?? []) {
+        const isRead = field === "annotations" || each.isAlsoLabel === true;
+        if (isRead && matches(each, value)) marks.push({ ...each, field });
+      }
+    }
+  }
+  return marks;
+}
+
+/** The first mark of the object with one of these effects. */
+export function findMark(object: JsonObject, effects: readonly Effect[]): Mark | undefined {
+  return findMarks(object).find(({ effect }) => effects.includes(effect));
+}
+
+/** Whether the tool reads the written value as this protection. */
+export function matches({ value, comparison }: Protection, written: string): boolean {
+  switch (comparison) {
+    case "exact":
+      return written === value;
+    case "folded":
+      return written.toLowerCase() === value.toLowerCase();
+    case "trimmed":
+      return written.trim().toLowerCase() === value;
+    case "list":
+      return written.split(",").some((item) => item.trim() === value);
+    case "boolean":
+      return TRUE.test(written);
+    case "any":
+      return true;
+  }
+}
+
+/** The protections that use this label or annotation. */
+export function protectionsWithKey(key: string): readonly Protection[] {
+  return BY_KEY.get(key) ?? [];
+}
+
+/** `annotation helm.sh/resource-policy`. */
+export function nameMark({ field, key }: Pick<Mark, "field" | "key">): string {
+  return `${field === "labels" ? "label" : "annotation"} ${key}`;
+}
+
+/** The warning for a protection whose effect is `unsupported`. */
+export function explainUnsupported(mark: Pick<Mark, "field" | "key" | "tool">): string {
+  return `${nameMark(mark)} of ${mark.tool} is not supported, so live edits are reverted; keep them with ownership.allow or ignore in the configuration`;
+}

@@ -1,0 +1,186 @@
+import { describe, expect, test } from "vitest";
+import { findMarkWarnings } from "../../../../../src/core/catalogue/marks/warnings.ts";
+import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  lookOf,
+  NEW,
+  OLD,
+  rulesOf,
+  type WrittenLook,
+} from "../../../../support/plan/look-builder.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
+
+const ID = "ConfigMap/shop/a";
+const FLUX = "kustomize.toolkit.fluxcd.io";
+const OPTIONS = "argocd.argoproj.io/sync-options";
+const other = manifest("ConfigMap/shop/other");
+
+type Metadata = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+function settings(x: string, metadata: Metadata = {}): Manifest {
+  return manifest(ID, { ...metadata, rest: `data: {x: '${x}'}` });
+}
+
+function markedByHand(metadata: Metadata, revision = NEW): JsonObject {
+  return editObject(appliedAt(settings("1"), revision), "kubectl-edit", { metadata });
+}
+
+function planOf(look: WrittenLook) {
+  return decide(lookOf(look)).plan;
+}
+
+function pruneOf(live: readonly JsonObject[], more: WrittenLook = {}): readonly string[] {
+  const look = { git: [other], live: [appliedAt(other, NEW), ...live], ...more };
+  return planOf(look).orphans.map(({ action }) => action);
+}
+
+describe.each(
+  parseTable(`
+  annotations | helm.sh/resource-policy | Keep | enforce | update | keep
+  labels | ${FLUX}/prune | DISABLED | enforce | update | keep
+  labels | ${FLUX}/reconcile | disabled | create-only | skip | keep
+  annotations | ${FLUX}/ssa | ignore | create-only | skip | keep
+  labels | ${FLUX}/ssa | ifnotpresent | create-only | skip | prune
+  annotations | ${FLUX}/ssa | Merge | enforce | update | prune
+  labels | helm.toolkit.fluxcd.io/driftDetection | disabled | enforce | update | prune
+  annotations | ${OPTIONS} | Validate=false , Delete=false | enforce | update | keep
+  annotations | ${OPTIONS} | Prune=confirm | enforce | update | hold
+  annotations | ${OPTIONS} | Delete=confirm | enforce | update | hold
+  annotations | ${OPTIONS} | Delete=confirm,Prune=false | enforce | update | keep
+  annotations | client.lifecycle.config.k8s.io/mutation | ignore | create-only | skip | prune
+  annotations | client.lifecycle.config.k8s.io/deletion | detach | enforce | update | keep
+  annotations | configmanagement.gke.io/managed | disabled | off | skip | keep
+  annotations | cli-utils.sigs.k8s.io/on-remove | keep | enforce | update | keep
+  annotations | kapp.k14s.io/delete-strategy | orphan | enforce | update | keep
+  annotations | kapp.k14s.io/update-strategy | skip | create-only | skip | prune
+  annotations | kapp.k14s.io/noop | false | off | skip | keep
+  annotations | kapp.k14s.io/exists | yes | off | skip | keep
+  annotations | kluctl.io/skip-delete | 1 | enforce | update | keep
+  annotations | kluctl.io/ignore | True | off | skip | keep
+`),
+)("in %s, %s: %s", (...row) => {
+  const [field, key = "", value = "", mode, onLive, onRemoval] = row;
+  const metadata = { [field]: { [key]: value } };
+  const change = { git: [settings("2")], before: [settings("1")] };
+
+  test(`in Git it gives the mode ${mode}`, () => {
+    expect(modeOf(settings("1", metadata), rulesOf()).mode).toBe(mode);
+  });
+
+  test.each([true, false])("on the live object it is no drift (allowSkip: %s)", (allowSkip) => {
+    const look = { git: [settings("1")], live: [markedByHand(metadata)], rules: { allowSkip } };
+    expect(planOf(look).objects).toMatchObject([{ drifts: [], step: undefined }]);
+  });
+
+  test(`a commit then leads to: ${onLive}, and to an update without allowSkip`, () => {
+    const actions = [true, false].map((allowSkip) => {
+      const look = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
+      return planOf(look).objects[0]?.step === undefined ? "skip" : "update";
+    });
+    expect(actions).toEqual([onLive, "update"]);
+  });
+
+  test(`removal from Git leads to: ${onRemoval}, even without allowSkip`, () => {
+    expect(pruneOf([markedByHand(metadata)], { rules: { allowSkip: false } })).toEqual([onRemoval]);
+  });
+
+  test("a commit that drops the mark from Git removes it", () => {
+    const before = settings("1", metadata);
+    const look = { git: [settings("1")], before: [before], live: [appliedAt(before, OLD)] };
+    expect(planOf(look).objects[0]?.step).toMatchObject({ why: "change", releases: [] });
+  });
+});
+
+test.each(
+  parseTable(`
+  labels | helm.sh/resource-policy | keep | set it as an annotation
+  annotations | helm.sh/resource-policy | kepp | "kepp" in annotation
+  annotations | ${FLUX}/prune | off | "off" in annotation
+  annotations | ${OPTIONS} | prune=false | "prune=false" in annotation
+  annotations | ${OPTIONS} | ServerSideApply=true,Replace=true | "Replace=true" in annotation
+  annotations | kapp.k14s.io/update-strategy | always-replace | "always-replace" in annotation
+  annotations | kluctl.io/skip-delete | yes | "yes" in annotation
+  labels | ${FLUX}/force | enabled | is for another tool
+  annotations | kapp.k14s.io/versioned | x | is for another tool
+  annotations | kluctl.io/ignore-diff-field-2 | spec | is for another tool
+  annotations | argocd.argoproj.io/compare-options | IgnoreExtraneous | is for another tool
+`),
+)("in %s, %s: %s protects nothing and gives a warning", (field, key = "", value = "", says) => {
+  const metadata = { [field]: { [key]: value } };
+  expect(pruneOf([markedByHand(metadata)])).toEqual(["prune"]);
+  expect(findMarkWarnings({ metadata })).toEqual([
+    { path: ["metadata", field, key], what: expect.stringContaining(says ?? "") },
+  ]);
+});
+
+test("an unsupported protection gives a warning in Git and on the live object", () => {
+  const metadata = { annotations: { "helm.toolkit.fluxcd.io/driftDetection": "disabled" } };
+  const says = expect.stringContaining("driftDetection of Flux is not supported");
+  expect(findMarkWarnings({ metadata })).toMatchObject([{ what: says }]);
+  const [object] = planOf({ git: [settings("1")], live: [markedByHand(metadata)] }).objects;
+  expect(object?.conditions).toEqual([{ type: "SkipIgnored", message: says }]);
+});
+
+test("the tools' records, and marks that Lockstep follows, give no warning", () => {
+  const labels = { [`${FLUX}/name`]: "a", "kapp.k14s.io/app": "1", "kluctl.io/tag-0": "a" };
+  const annotations = {
+    [OPTIONS]: "ServerSideApply=true, Prune=false",
+    [`${FLUX}/prune`]: "enabled",
+    [`${FLUX}/substitute`]: "disabled",
+    "argocd.argoproj.io/tracking-id": "a",
+    "configmanagement.gke.io/managed": "enabled",
+    "kapp.k14s.io/change-rule.a": "upsert after upserting b",
+    "kapp.k14s.io/identity": "a",
+    "kapp.k14s.io/noop": "",
+  };
+  expect(findMarkWarnings({ metadata: { labels, annotations } })).toEqual([]);
+});
+
+test("a mark does not lift observe, and lockstep.dev/mode overrides it", () => {
+  const annotations = { [`${FLUX}/ssa`]: "IfNotPresent" };
+  expect(modeOf(settings("1", { annotations }), rulesOf({ mode: "observe" })).mode).toBe("observe");
+  const enforced = { annotations: { ...annotations, "lockstep.dev/mode": "enforce" } };
+  expect(modeOf(settings("1", enforced), rulesOf()).mode).toBe("enforce");
+});
+
+test("ownership.revert removes a live mark", () => {
+  const live = [markedByHand({ annotations: { "helm.sh/resource-policy": "keep" } })];
+  const rules = { revertPaths: ["/metadata/annotations/helm.sh~1resource-policy"] };
+  expect(planOf({ git: [settings("1")], live, rules }).objects[0]?.action).toBe("revert");
+});
+
+test("orphans that wait for confirmation do not hold another one through the prune limit", () => {
+  const annotations = { [OPTIONS]: "Prune=confirm" };
+  const asking = Array.from({ length: 11 }, (_, index) =>
+    appliedAt(manifest(`ConfigMap/shop/b${index}`, { annotations }), NEW),
+  );
+  const live = [appliedAt(settings("1"), NEW), ...asking];
+  expect(pruneOf(live)).toEqual(["prune", ...asking.map(() => "hold")]);
+  expect(pruneOf(live, { confirmedPrune: NEW })).toEqual(live.map(() => "prune"));
+  expect(pruneOf(asking.slice(0, 1), { confirmedPrune: OLD })).toEqual(["hold"]);
+});
+
+test.each([
+  [{ labels: { [`${FLUX}/prune`]: "disabled" } }, "protects it from deletion"],
+  [{ annotations: { [OPTIONS]: "Delete=confirm" } }, "allows only a confirmed prune"],
+])("the live mark %j forbids a recreate", (metadata, says) => {
+  const recreatable = { annotations: { "lockstep.dev/recreate": "allowed" } };
+  const before = settings("1", recreatable);
+  const look = lookOf({
+    git: [settings("2", recreatable)],
+    before: [before],
+    live: [editObject(appliedAt(before, OLD), "kubectl-edit", { metadata })],
+    rules: { isPreflighted: true },
+  });
+  const [object] = decide(look, { refuse: { [`ask preflight ${ID}`]: "immutable" } }).plan.objects;
+  expect(object).toMatchObject({
+    step: undefined,
+    refusal: { message: expect.stringContaining(says) },
+  });
+});
