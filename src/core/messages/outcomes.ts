@@ -1,5 +1,6 @@
 import { countText } from "../base/text.ts";
 import { parseTime } from "../base/time.ts";
+import { protectionsWithKey } from "../catalogue/marks/matching.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -90,5 +91,6 @@ export function explainSkip({
 }: Pick<SkipStatus, "label" | "by" | "until">): string {
   const who = by === "" ? "" : `, set by ${by}`;
   const end = parseTime(until) === undefined ? "" : ` until ${until}`;
-  return `no changes are applied${end} (label ${label}${who})`;
+  const what = protectionsWithKey(label).length === 0 ? "label" : "protection";
+  return `no changes are applied${end} (${what} ${label}${who})`;
 }

@@ -149,6 +149,14 @@ test("a mark does not lift observe, and lockstep.dev/mode overrides it", () => {
   expect(modeOf(settings("1", enforced), rulesOf()).mode).toBe("enforce");
 });
 
+test("a live mark that stops updates is named with its author", () => {
+  const live = [markedByHand({ annotations: { [`${FLUX}/reconcile`]: "disabled" } })];
+  const message = `no changes are applied (protection ${FLUX}/reconcile, set by kubectl-edit)`;
+  expect(planOf({ git: [settings("1")], live }).objects[0]?.conditions).toEqual([
+    { type: "Skipped", message },
+  ]);
+});
+
 test("ownership.revert removes a live mark", () => {
   const live = [markedByHand({ annotations: { "helm.sh/resource-policy": "keep" } })];
   const rules = { revertPaths: ["/metadata/annotations/helm.sh~1resource-policy"] };
