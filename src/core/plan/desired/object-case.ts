@@ -166,7 +166,7 @@ export function describeCase(manifest: Manifest, look: Look, grounds: ReleaseGro
     manifest,
     tier: look.desired.graph.tiers.get(key) ?? 0,
     mode,
-    skipping: findSkip(live, look.rules, look.nowMs),
+    skipping: findSkip(live, look.rules, look.nowMs, manifest.body),
     request: findRevertRequest(live, { mode, memory, rules: look.rules }),
     sighting,
     live,

@@ -157,6 +157,12 @@ test("a live mark that stops updates is named with its author", () => {
   ]);
 });
 
+test("a mark that Git has too sets the mode, whoever owns it on the live object", () => {
+  const metadata = { annotations: { [`${FLUX}/ssa`]: "IfNotPresent" } };
+  const look = { git: [settings("1", metadata)], live: [markedByHand(metadata)] };
+  expect(planOf(look).objects).toMatchObject([{ mode: { mode: "create-only" }, skip: undefined }]);
+});
+
 test("ownership.revert removes a live mark", () => {
   const live = [markedByHand({ annotations: { "helm.sh/resource-policy": "keep" } })];
   const rules = { revertPaths: ["/metadata/annotations/helm.sh~1resource-policy"] };
