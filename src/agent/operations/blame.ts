@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../../core/base/control-keys.ts";
+import { ClusterError } from "../../core/base/errors.ts";
 import { Memos } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import type { Blame } from "../../core/documents/blame.ts";
@@ -70,8 +71,24 @@ async function blameLive(
   const isOurs = manifest !== undefined || isMember(live, rules);
   if (!isOurs) return { kind: "unmanaged", id: objectKey(id) };
   const git = manifest === undefined ? undefined : await readGit(stack, live, manifest);
-  const { secrets } = stack.source.inputs;
-  return { kind: "found", blame: describeBlame({ id, live, manifest, git, rules, secrets }) };
+  const input = { id, live, manifest, git, rules, secrets: stack.source.inputs.secrets };
+  const { fields } = describeBlame(input);
+  if (fields.some((each) => !each.setByGit || each.desired !== undefined)) await readSecrets(stack);
+  return { kind: "found", blame: describeBlame(input) };
+}
+
+/** A value that is not from Git may be pasted from any Secret that the agent would watch. */
+async function readSecrets({ cache, siblings, source: { active } }: Reconciler): Promise<void> {
+  try {
+    if (active !== undefined) {
+      const { desired, unknownKinds } = active;
+      await cache.observe(desired, { unknownKinds, unmanaged: [], mayWrite: false });
+    }
+  } catch (error) {
+    // A user who may read only this object still gets an answer.
+    if (!(error instanceof ClusterError)) throw error;
+  }
+  await siblings.readSecrets();
 }
 
 /** What the object is judged by: the commit that it was last applied at, as drift is; and what is given up of it. */

@@ -1,5 +1,11 @@
+import type { UnadoptedReason } from "../../core/adopt/adoption.ts";
 import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
-import { NO_NOTES, withholdValues } from "../../core/offer/offer.ts";
+import {
+  NO_NOTES,
+  type OfferedDrift,
+  withholdValues,
+  withoutValues,
+} from "../../core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -33,6 +39,7 @@ export class PullRequestPublisher {
   #needsDelivery = false;
   /** The forge is read even though no change is due yet. */
   #needsRead = false;
+  #isRestored = false;
   #lostRaces = 0;
   #retryAtMs = 0;
   #timerAtMs = Infinity;
@@ -59,6 +66,7 @@ export class PullRequestPublisher {
     if (text === undefined) return;
     const { book, notes } = readOffers(text);
     Object.assign(this.#proposal, { book, notes });
+    this.#isRestored = book.length > 0;
     if (notes.ownCloses === 0) return;
     this.#proposal.newest = `${notes.closed} closed`;
     // A wrong clock may have stored a future time.
@@ -69,8 +77,8 @@ export class PullRequestPublisher {
   publish({ found, judged }: Omit<OfferLook, "nowMs">): void {
     const { offerRules, ports } = this.#context.setup;
     if (ports.offers === undefined) return;
-    const hidden = this.#context.source.privateValues;
-    const shown = found.map((each) => withholdValues(each, hidden.find(each.drift)));
+    if (this.#isRestored) this.#withholdRestored();
+    const shown = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
     this.#proposal.book = noteOffers(
       this.#proposal.book,
       { found: shown, judged, nowMs: this.#now() },
@@ -97,6 +105,21 @@ export class PullRequestPublisher {
   stop(): void {
     this.#timerAtMs = Infinity;
     this.#timer.stop();
+  }
+
+  #findPrivate(drift: OfferedDrift): UnadoptedReason | undefined {
+    const { setup, source } = this.#context;
+    const reason = source.privateValues.find(drift);
+    return reason ?? (setup.config.reports.values ? undefined : "values-off");
+  }
+
+  /** An earlier release, or a run with other settings, may have stored values that are withheld now. */
+  #withholdRestored(): void {
+    this.#isRestored = false;
+    this.#proposal.book = this.#proposal.book.map((offer) => {
+      const reason = offer.drift.withheld ?? this.#findPrivate(offer.drift);
+      return reason === undefined ? offer : { ...offer, drift: withoutValues(offer.drift, reason) };
+    });
   }
 
   #start(): void {

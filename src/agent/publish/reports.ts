@@ -1,15 +1,23 @@
+import { dequal } from "dequal";
 import { SourceError } from "../../core/base/errors.ts";
+import { memoize } from "../../core/base/memoize.ts";
 import type { DriftReport } from "../../core/documents/drift-report.ts";
+import { redactEntry } from "../../core/documents/redaction.ts";
 import type { DriftStatus } from "../../core/documents/status-document.ts";
 import type { Graph } from "../../core/graph/model/edge.ts";
-import { parseJson } from "../../core/object/json.ts";
-import { parseReport } from "../../core/report/json-report.ts";
+import { parseJson, valueAt } from "../../core/object/json.ts";
+import { hideBlockers, hideValues } from "../../core/offer/private-values.ts";
+import { parseReport, renderReportJson } from "../../core/report/json-report.ts";
+import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
 const RETRY_MS = 30_000;
+
+/** The lists of a report that hold values. */
+const LISTS = ["entries", "ignored"] as const;
 
 const EMPTY_GRAPH: Graph = {
   edges: [],
@@ -25,6 +33,7 @@ export class ReportPublisher {
   readonly #context: PublishContext;
   readonly #timer: Timer;
   readonly #place: Parameters<typeof reportPaths>[0];
+  readonly #hideBlockers = memoize(hideBlockers);
   #queue = EMPTY_QUEUE;
   /** The report at the tip of the branch. `undefined` until the branch is read. */
   #branch: { readonly report: DriftReport | undefined } | undefined;
@@ -34,6 +43,8 @@ export class ReportPublisher {
   /** The queue has entries that the branch lacks, so it must survive this process. */
   #hasUnsent = false;
   #isFlushing = false;
+  /** The queue is from an earlier run, which may have withheld less. */
+  #isRestored = false;
   #lastCommitAtMs: number | undefined;
   #retryAtMs = 0;
 
@@ -61,12 +72,17 @@ export class ReportPublisher {
   /** Continues with the queue of the previous leader. */
   restore(text: string): void {
     this.#queue = readQueue(text);
+    this.#isRestored = true;
     this.#hasUnsent = this.#queue !== EMPTY_QUEUE;
     this.#branch = undefined;
     this.#retryAtMs = 0;
   }
 
   publish(drifts: readonly DriftStatus[]): void {
+    if (this.#isRestored) {
+      this.#queue = { ...this.#queue, passed: this.#queue.passed.map((each) => this.#hide(each)) };
+      this.#isRestored = false;
+    }
     const decision = this.#decide(drifts);
     this.#keep(decision);
     const isBranchKnown =
@@ -136,7 +152,28 @@ export class ReportPublisher {
     if (this.#branch !== undefined) return;
     const { json, markdown } = reportPaths(this.#place);
     this.#files = await this.#context.setup.ports.ledger.readFiles([json, markdown]);
-    this.#branch = { report: parseReport(parseJson(this.#files.get(json) ?? "")) };
+    const written = parseJson(this.#files.get(json) ?? "");
+    const stored = parseReport(written);
+    // The next report repeats these entries, and a pull request copies the files.
+    const report = stored && {
+      ...stored,
+      entries: stored.entries.map((each) => this.#hide(redactEntry(each))),
+      ignored: stored.ignored.map((each) => this.#hide(redactEntry(each))),
+    };
+    this.#branch = { report };
+    if (report === undefined) return;
+    if (LISTS.every((list) => dequal(report[list], valueAt(written, list)))) return;
+    this.#files = new Map([
+      [markdown, renderReportMarkdown(report, "")],
+      [json, renderReportJson(report)],
+    ]);
+  }
+
+  #hide<Entry extends DriftStatus>(drift: Entry): Entry {
+    const { setup, source } = this.#context;
+    return setup.config.reports.values
+      ? source.privateValues.hideInDrift(drift)
+      : hideValues(drift);
   }
 
   async #commit({
@@ -171,17 +208,18 @@ export class ReportPublisher {
 
   #decide(drifts?: readonly DriftStatus[]): ReportDecision {
     const { elector, setup, source, status } = this.#context;
-    const hidden = source.privateValues;
     return planReport({
       place: this.#place,
       previous: this.#branch?.report,
-      drifts: drifts?.map((drift) => hidden.hideInDrift(drift)),
+      drifts: drifts?.map((drift) => this.#hide(drift)),
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
       // A pass that lost the Lease reports at once, because the new leader cannot know what it reverted.
       everyMs: this.#isFlushing || !elector.isLeader ? 0 : setup.config.reports.everyMs,
-      status: hidden.hideInBlockers(status),
+      status: setup.config.reports.values
+        ? source.privateValues.hideInBlockers(status)
+        : this.#hideBlockers(status),
       graph: source.desired?.graph ?? EMPTY_GRAPH,
     });
   }

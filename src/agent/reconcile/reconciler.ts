@@ -8,7 +8,7 @@ import { isAtRest } from "../../core/status/rest.ts";
 import type { StatusSummarizer } from "../../core/status/summary.ts";
 import { findAwaited } from "../../core/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
-import { Executor, type PassStep } from "../apply/executor.ts";
+import { type Execution, Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
 import { LeaderElector } from "../leader/elector.ts";
 import { StackDependencies } from "../order/dependencies.ts";
@@ -95,6 +95,7 @@ export class Reconciler {
   #restoredTerm: number | undefined;
   #passEndedAtMs: number | undefined;
   #isInPass = false;
+  #hasRestoredDrift = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
     const { clock, log } = setup.ports;
@@ -108,6 +109,7 @@ export class Reconciler {
       state: this.state,
       errors: this.errors,
       queue,
+      secrets: { known: registry.secrets.known, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
     });
@@ -253,6 +255,9 @@ export class Reconciler {
     this.pullRequests.restore(live && content.offers);
     this.commitStatuses.restore(content.revision);
     this.promoter.restore(status?.promotion);
+    this.#hasRestoredDrift =
+      (status?.drift.length ?? 0) + this.pullRequests.proposal.book.length > 0 ||
+      content.queue !== "";
     this.#restoredTerm = term;
   }
 
@@ -326,6 +331,7 @@ export class Reconciler {
 
     errors.clear("cluster");
     planning.learn({ ...planned, plan }, execution.results);
+    await this.#readSecrets(execution);
     const previous = this.status;
     const found = this.#status.summarize(planned.look, execution, isPreview);
     if (acts) {
@@ -339,6 +345,22 @@ export class Reconciler {
       requeueAtMs: this.#nextTime(plan.lookAgainAtMs),
       waits: findWaits(plan, planned.look, this.dependencies.awaited),
     };
+  }
+
+  /** Only a pass that shows live values or quotes the cluster needs to know the secrets. */
+  async #readSecrets({ plan, steps }: Execution): Promise<void> {
+    const hasRestoredDrift = this.#hasRestoredDrift;
+    this.#hasRestoredDrift = false;
+    if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
+      await this.siblings.readSecrets();
+    } else if (
+      steps.some(({ kind }) => kind === "refused") ||
+      plan.active.some(({ cause, refusal, pending }) => (cause ?? refusal ?? pending) !== undefined)
+    ) {
+      this.#registry.collectSecrets();
+    }
+    // An earlier release may have stored what is withheld today.
+    if (hasRestoredDrift) this.#status.maskDrift();
   }
 
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {

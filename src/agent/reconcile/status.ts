@@ -55,6 +55,13 @@ export class StatusTracker {
     this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 
+  /** Masks the known secrets in the drift that was restored. */
+  maskDrift(): void {
+    const { secrets } = this.#parts.source.inputs;
+    const drift = this.#current.drift.map((each) => secrets.maskEntry(each));
+    this.#current = reuse(this.#current, { ...this.#current, drift });
+  }
+
   /** For a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, ...known } = this.#current;

@@ -12,11 +12,15 @@ import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack {
-  readonly source: Pick<SourceTracker, "tip" | "active" | "fetch" | "fetches" | "activate">;
-  readonly cache: Pick<ClusterCache, "readings" | "referring" | "version">;
+  readonly source: Pick<
+    SourceTracker,
+    "tip" | "active" | "fetch" | "fetches" | "activate" | "inputs"
+  >;
+  readonly cache: Pick<ClusterCache, "readings" | "referring" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasEnded">;
   readonly state: Pick<StateStore, "allowsWrites">;
@@ -24,6 +28,7 @@ export interface RegisteredStack {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
   readonly hasFinished: boolean;
+  readonly isIdle: boolean;
 }
 
 /** What a stack's last pass waited for. */
@@ -42,6 +47,7 @@ const POLL_MS = 50;
 export class StackRegistry {
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
+  readonly secrets = new SecretCollector();
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, Waits>();
   /** By stack: the progress of each awaited stack at the last requeue. */
@@ -60,6 +66,17 @@ export class StackRegistry {
 
   delete(name: string): void {
     for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
+  }
+
+  /** Adds the secret values that the stacks hold now to the known ones. It sends no request. */
+  collectSecrets(): void {
+    for (const [name, { source, cache }] of this.#stacks) {
+      this.secrets.collect(name, {
+        values: source.inputs.secretTexts,
+        manifests: source.active?.desired.manifests,
+        watches: cache.watches.all,
+      });
+    }
   }
 
   /** Lets the dependents of a stack share a plan of it that is under way. */
@@ -110,7 +127,8 @@ export class StackRegistry {
     const stack = this.#stacks.get(name);
     const deadlineMs = clock.now() + FIRST_OBSERVATION_WAIT_MS;
     while (clock.now() < deadlineMs && !this.#waits.has(name)) {
-      if (stack?.elector.isLeader !== true || stack.cache.readings !== undefined) return;
+      if (stack === undefined || stack.cache.readings !== undefined) return;
+      if (!stack.elector.isLeader && stack.isIdle) return;
       await pause(clock, POLL_MS);
     }
   }

@@ -13,6 +13,7 @@ import type { SiblingSetup, StackSetup } from "../runtime/setup.ts";
 import { type CheckedOut, checkOut, describeCheckOut } from "../source/checkout.ts";
 import { VariableSources } from "../source/variable-sources.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
+import type { SecretCollector } from "./secrets.ts";
 
 const NO_MANIFESTS: Sibling["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
@@ -26,6 +27,8 @@ export class Siblings {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
   readonly #closed = new Map<string, ClosedSibling>();
+  /** Whether the stacks that do not run here were read for their secrets since this stack's last commit. */
+  #hasReadSecrets = false;
 
   constructor(setup: StackSetup, registry: StackRegistry) {
     this.#setup = setup;
@@ -42,8 +45,24 @@ export class Siblings {
     await Promise.all(this.#setup.siblings.map(async (each) => this.#refresh(each)));
   }
 
+  /**
+   * Makes the secrets of all stacks known, before a live value is shown. A stack that is still starting, or does not run in
+   * this process, is read once for each commit of this one.
+   */
+  async readSecrets(): Promise<void> {
+    if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
+      this.#hasReadSecrets = true;
+      const unread = this.#setup.siblings.filter(
+        ({ name }) => this.#registry.get(name)?.cache.readings === undefined,
+      );
+      await Promise.all(unread.map(async (each) => this.#refresh(each)));
+    }
+    this.#registry.collectSecrets();
+  }
+
   /** After a new commit of this stack, the others may have one too. */
   invalidate(): void {
+    this.#hasReadSecrets = false;
     for (const closed of this.#closed.values()) closed.invalidate();
   }
 
@@ -92,7 +111,8 @@ export class Siblings {
     const { name } = sibling;
     const open = this.#registry.get(name);
     if (open === undefined) {
-      const closed = this.#closed.get(name) ?? new ClosedSibling(this.#setup, sibling);
+      const closed =
+        this.#closed.get(name) ?? new ClosedSibling(this.#setup, sibling, this.#registry.secrets);
       this.#closed.set(name, closed);
       await closed.refresh();
       return;
@@ -124,13 +144,15 @@ class ClosedSibling {
   readonly #setup: StackSetup;
   readonly #sibling: SiblingSetup;
   readonly #renderers: readonly Renderer[];
+  readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
   #source: SourcePort | undefined;
   #checkout: CheckedOut | undefined;
   #lastWarning = "";
 
-  constructor(setup: StackSetup, sibling: SiblingSetup) {
+  constructor(setup: StackSetup, sibling: SiblingSetup, secrets: SecretCollector) {
     this.#setup = setup;
+    this.#secrets = secrets;
     this.#sibling = sibling;
     this.#renderers = setup.openRenderers(sibling.config);
   }
@@ -176,7 +198,16 @@ class ClosedSibling {
       { ...this.#sibling, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },
     );
-    const result = await checkOut(tip, { ...options, variables });
+    let values: readonly string[] = [];
+    const result = await checkOut(tip, {
+      ...options,
+      variables,
+      onSecrets: (found) => {
+        values = found;
+      },
+    });
+    const manifests = result.ok ? result.value.desired.manifests : undefined;
+    this.#secrets.collect(this.#sibling.name, { values: new Set(values), manifests, watches: [] });
     if (!result.ok) {
       this.#warn("problem", describeProblems(tip, result.problems));
       return undefined;

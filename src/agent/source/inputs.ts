@@ -2,7 +2,7 @@ import { ClusterError } from "../../core/base/errors.ts";
 import { memoizeScan } from "../../core/base/memoize.ts";
 import type { Parsed } from "../../core/base/problem.ts";
 import { isSensitive } from "../../core/inputs/render-digest.ts";
-import { SecretValues } from "../../core/inputs/secret-values.ts";
+import { SecretValues, type StackSecrets } from "../../core/inputs/secret-values.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifest/manifest.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
@@ -42,12 +42,15 @@ export class StackInputs {
   #tip = "";
   #keyCheck: string | undefined;
   #secrets: ReadonlySet<string> = new Set();
-  #secretValues = new SecretValues([]);
+  #secretValues: SecretValues;
+  readonly #shared: StackSecrets | undefined;
   readonly #digestsOf = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, onChange: () => void) {
+  constructor(setup: InputsSetup, onChange: () => void, shared?: StackSecrets) {
+    this.#shared = shared;
+    this.#secretValues = new SecretValues([], shared);
     this.#setup = setup;
     this.#sources = new VariableSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup);
@@ -70,6 +73,11 @@ export class StackInputs {
 
   get secrets(): SecretValues {
     return this.#secretValues;
+  }
+
+  /** The decrypted values and variables from Secrets. Replaced when one is added. */
+  get secretTexts(): ReadonlySet<string> {
+    return this.#secrets;
   }
 
   /** @returns whether an input changed. */
@@ -183,7 +191,7 @@ export class StackInputs {
       onSecrets: (secrets) => {
         if (secrets.every((secret) => this.#secrets.has(secret))) return;
         this.#secrets = new Set([...[...this.#secrets].slice(-SECRETS_MAX), ...secrets]);
-        this.#secretValues = new SecretValues(this.#secrets);
+        this.#secretValues = new SecretValues(this.#secrets, this.#shared);
       },
     };
   }

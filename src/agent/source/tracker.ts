@@ -3,7 +3,7 @@ import { memoize } from "../../core/base/memoize.ts";
 import type { Problem } from "../../core/base/problem.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
-import type { SecretValues } from "../../core/inputs/secret-values.ts";
+import type { SecretValues, StackSecrets } from "../../core/inputs/secret-values.ts";
 import { confirmsPrune } from "../../core/inventory/stack-parent.ts";
 import type { ObjectKey } from "../../core/object/object-id.ts";
 import { PrivateValues } from "../../core/offer/private-values.ts";
@@ -30,6 +30,7 @@ interface Parts {
   readonly state: Pick<StateStore, "read">;
   readonly errors: StackErrors;
   readonly queue: WorkQueue;
+  readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
 }
@@ -81,7 +82,7 @@ export class SourceTracker {
   constructor(setup: StackSetup, parts: Parts) {
     this.#setup = setup;
     this.#parts = parts;
-    this.inputs = new StackInputs(setup, () => parts.queue.requestPass());
+    this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
   }
 
   /** Empty until the repository has answered. */

@@ -77,6 +77,10 @@ export const UNADOPTED_REASONS = [
   "search-limit",
   /** A report would mask or cut the value, so no pull request carries it. */
   "masked",
+  /** The live value has the name or the form of a credential, or holds a value of a Secret. */
+  "credential",
+  /** `reports.values` is false, so pull requests carry no edit. */
+  "values-off",
 ] as const;
 
 export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];

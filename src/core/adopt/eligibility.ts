@@ -1,6 +1,7 @@
 import type { Drift } from "../drift/drift.ts";
 import { KUSTOMIZATION_FILE } from "../manifest/files/selection.ts";
 import type { Manifest } from "../manifest/manifest.ts";
+import { holdsCredential } from "../object/credentials.ts";
 import { canonicalText, isJsonList, isJsonObject, type Json, type Step } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 import type { FieldPath } from "../ownership/fields/path.ts";
@@ -35,8 +36,9 @@ export function findUnadoptable(
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
-  if (isBuilt(manifest)) return findComputed(manifest, drift.path);
-  return manifest.rendering === undefined ? undefined : "rendered";
+  if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
+  const computed = findComputed(manifest, drift.path);
+  return computed ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
 }
 
 /** Whether kustomize or Helm produced a manifest. */

@@ -1,4 +1,4 @@
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../base/control-keys.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -117,9 +117,13 @@ function isControlKey(name: string): boolean {
 /** Names by which people tell the agent in Git what to do: live they say nothing, and a merge would give them a meaning. */
 const CONTROL_NAME = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 
+function isNeverAdopted(name: string): boolean {
+  return name === LAST_APPLIED || CONTROL_NAME.test(name);
+}
+
 /** Whether a path goes through a label or annotation with a meaning for the agent. */
 export function namesControlKey(path: FieldPath): boolean {
-  return path.some((element) => element.kind === "field" && CONTROL_NAME.test(element.name));
+  return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
 }
 
 /** Whether a live value would bring such labels or annotations into Git, take them out of it, or change them. */
@@ -132,7 +136,7 @@ function controlMembers(value: Json): readonly (readonly [name: string, value: J
   if (isJsonList(value)) return value.flatMap(controlMembers);
   if (!isJsonObject(value)) return [];
   return Object.entries(value).flatMap(([name, member]) =>
-    CONTROL_NAME.test(name) ? [[name, member] as const] : controlMembers(member),
+    isNeverAdopted(name) ? [[name, member] as const] : controlMembers(member),
   );
 }
 

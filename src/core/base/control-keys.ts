@@ -32,3 +32,9 @@ export const CONTROL_PREFIXES = {
   /** Label on the workload. */
   source: "source.lockstep.dev/",
 } as const;
+
+/**
+ * Where a client-side `kubectl apply` keeps its copy of the manifest.
+ * @see https://kubernetes.io/docs/reference/labels-annotations-taints/#kubectl-kubernetes-io-last-applied-configuration
+ */
+export const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";

@@ -1,3 +1,4 @@
+import { maskAfter } from "./credential-names.ts";
 import { truncate } from "./text.ts";
 
 const MASK = "(credentials)";
@@ -6,6 +7,8 @@ const MASK = "(credentials)";
 const SHAPES: readonly { readonly shape: RegExp; readonly left: string }[] = [
   // The user information of a URL: everything up to the last `@` of the authority (RFC 3986, section 3.2).
   { shape: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, left: `$1${MASK}@` },
+  // The same in a data source name of Go's MySQL driver.
+  { shape: /(?<![^\s"'=])[\w.-]{1,100}:[^\s"']{1,200}@(?=(?:tcp|unix)\()/g, left: `${MASK}@` },
   {
     shape:
       /\b((?:proxy-)?authorization|private-token|x-api-key|x-auth-token)("?'?\s{0,9}[:=]\s{0,9}"?'?)(?:[a-z]{1,20}\s{1,9})?[^\s"',;]+/gi,
@@ -27,13 +30,21 @@ const SHAPES: readonly { readonly shape: RegExp; readonly left: string }[] = [
   },
 ];
 
+/** `name=x` and `"name":"x"`. With a space after the colon, or the name `key`, it is mostly prose or a reference. */
+const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g;
+
+/** A pair such as an `env` entry, as a server quotes it in JSON or Go syntax. */
+const PAIR =
+  /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
+
 /** Each of the shapes has one of these in it. Most texts are short words and paths without any. */
 const MAY_HOLD = /[\s:=_.-]/;
 
-/** A text in which what looks like credentials is masked: in URLs, authorization headers, tokens of known forms, private keys. */
+/** A text in which what looks like credentials is masked: in URLs, headers and assignments, known tokens, private keys. */
 export function maskCredentials(text: string): string {
   if (!MAY_HOLD.test(text)) return text;
-  return SHAPES.reduce((masked, { shape, left }) => masked.replaceAll(shape, left), text);
+  const masked = SHAPES.reduce((rest, { shape, left }) => rest.replaceAll(shape, left), text);
+  return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);
 }
 
 const SHORT_TEXT_MAX = 40;

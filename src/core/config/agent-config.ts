@@ -151,6 +151,8 @@ export interface StackConfig {
     readonly offerMs: number;
     /** More field managers behind whom a person is assumed; patterns as in an allow rule. */
     readonly people: readonly string[];
+    /** Whether reports and pull requests show the values of fields. */
+    readonly values: boolean;
     /** Who commits; `undefined`: the agent, under a name made of its own and the cluster's. */
     readonly author: { readonly name: string; readonly email: string } | undefined;
     /** Lines `Token: value` at the end of each commit's message. */

@@ -52,7 +52,7 @@ export function diffChange(
   // New values are not compared with secrets, or an author could test guesses. Nor is what Git shows anyway.
   const inGit = JSON.stringify(change.applied ?? null);
   function maskOld(text: string): string {
-    return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.mask(text);
+    return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
   }
   return {
     diff: { source: "server", fields: diffFields(live, after, { ...options, maskOld }) },

@@ -1,7 +1,8 @@
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../base/control-keys.ts";
 import { maskCredentials } from "../base/masking.ts";
 import { showPath } from "../documents/redaction.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
+import { maskValue } from "../object/credentials.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -27,7 +28,6 @@ const BOOKKEEPING: ReadonlySet<string> = new Set([
   CONTROL_KEYS.rendered,
 ]);
 const PREFIXES = Object.values(CONTROL_PREFIXES);
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** The fields of a Secret that hold none of its data. */
 const OPEN_IN_SECRET = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
@@ -124,7 +124,7 @@ function masked(value: Json, path: string, { id, isSensitive, mask }: DiffOption
   }
   const isSecret = kindKey(id) === "Secret";
   const isHidden = isSensitive ? path !== "/spec/replicas" : isSecret && !OPEN_IN_SECRET.test(path);
-  if (!isHidden) return mapTexts(value, maskText);
+  if (!isHidden) return maskValue(path, mask === undefined ? value : mapTexts(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys
     ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET]))

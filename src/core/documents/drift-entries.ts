@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../base/control-keys.ts";
+import { CONTROL_KEYS, LAST_APPLIED } from "../base/control-keys.ts";
 import { compareUtf16 } from "../base/text.ts";
 import { canonicalText } from "../object/json.ts";
 import { pointerSegments } from "../object/pointer.ts";
@@ -58,4 +58,9 @@ export function isSetByAgent(pointer: string): boolean {
   const [top, field, key, ...below] = pointerSegments(pointer);
   const isOwn = OWN_KEYS.some((each) => each[0] === field && each[1] === key);
   return top === "metadata" && below.length === 0 && isOwn;
+}
+
+/** Whether a path is kubectl's copy of the manifest. An apply removes it, but it is never reported or adopted. */
+export function isLastApplied(pointer: string): boolean {
+  return pointerSegments(pointer).at(-1) === LAST_APPLIED;
 }

@@ -1,16 +1,19 @@
 import { escapePathComponent } from "fast-json-patch";
+import { WITHHELD } from "../base/credential-names.ts";
 import { utf8Size } from "../base/encoding.ts";
 import { maskCredentials, showText } from "../base/masking.ts";
+import { isCredentialPath, maskValue } from "../object/credentials.ts";
 import {
   canonicalText,
   isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
+  parseJson,
 } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
 import { pointerSegments } from "../object/pointer.ts";
-import type { BlockerStatus } from "./status-document.ts";
+import type { BlockerStatus, DriftStatus } from "./status-document.ts";
 
 /**
  * A value that may be shown: without data of Secrets and credentials, at most 1 KiB. It reads as JSON, but no JSON is
@@ -22,7 +25,6 @@ export type RedactedValue =
       readonly __brand: "RedactedValue";
     });
 
-const SECRET = "(secret)";
 const BYTES_MAX = 1024;
 const DEPTH_MAX = 32;
 
@@ -41,9 +43,9 @@ export function redactValue(
   if (value === undefined) return null;
   const isSecret = place.id.kind === "Secret" && place.id.group === "";
   // The number of replicas shows in every rollout anyway.
-  if (place.isSensitive === true && place.path !== "/spec/replicas") return redactAgain(SECRET);
+  if (place.isSensitive === true && place.path !== "/spec/replicas") return redactAgain(WITHHELD);
   const shown = isSecret ? redactSecret(place.path.split("/").slice(1), value) : value;
-  return redactAgain(shown);
+  return redactAgain(maskValue(place.path, shown));
 }
 
 /** Redacts what a published document holds: it was redacted, but other people may have written to it since. */
@@ -61,12 +63,12 @@ function redactSecret(path: readonly string[], value: Json): Json {
   const [field, inner] = path;
   if (field === undefined) return redactMembers(path, value);
   if (OPEN_FIELDS.has(field)) return value;
-  if (field !== "metadata" || inner === "annotations") return SECRET;
+  if (field !== "metadata" || inner === "annotations") return WITHHELD;
   return inner === undefined ? redactMembers(path, value) : value;
 }
 
 function redactMembers(path: readonly string[], value: Json): Json {
-  if (!isJsonObject(value)) return SECRET;
+  if (!isJsonObject(value)) return WITHHELD;
   return Object.fromEntries(
     Object.entries(value).map(([key, member]) => [key, redactSecret([...path, key], member)]),
   );
@@ -97,10 +99,35 @@ function cutText(text: string, sizeBytes: number): string {
 
 /** What may be shown of a path: an item of a set list is part of it. In a pointer the slashes of a URL are written otherwise. */
 export function showPath(pointer: string): string {
-  const steps = pointerSegments(pointer).map(
-    (step) => `/${escapePathComponent(maskCredentials(step))}`,
+  const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
+  const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(
+    (step) => `/${escapePathComponent(maskStep(step))}`,
   );
   return showText(steps.join(""));
+}
+
+function maskStep(step: string): string {
+  const item = step.startsWith("[=") ? parseJson(step.slice(2, -1)) : undefined;
+  if (typeof item !== "string") return maskCredentials(step);
+  return `[=${JSON.stringify(maskCredentials(item))}]`;
+}
+
+/** A path without the value that names an item of a set list. */
+export function withoutSetItem(pointer: string): string {
+  return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
+}
+
+/** A stored drift entry as it may be shown today. Earlier releases withheld less. */
+export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(
+  entry: Entry,
+): Entry {
+  const { path, desired, live } = entry;
+  return {
+    ...entry,
+    path: showPath(path),
+    desired: redactAgain(maskValue(path, desired)),
+    live: redactAgain(maskValue(path, live)),
+  };
 }
 
 /** What a gate says of its target, as it may be shown: a controller may have written an address with a password there. */

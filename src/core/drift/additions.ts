@@ -1,3 +1,4 @@
+import { LAST_APPLIED } from "../base/control-keys.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -257,9 +258,6 @@ function isCovered(value: Json, node: FieldNode): boolean {
     return child !== undefined && below !== undefined && isCovered(below, child);
   });
 }
-
-/** @see https://kubernetes.io/docs/reference/labels-annotations-taints/#kubectl-kubernetes-io-last-applied-configuration */
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 /**
  * Where no clean object of the intent can be had: whether an addition is one for certain, and no default. The entry of

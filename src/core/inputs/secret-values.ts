@@ -1,7 +1,12 @@
 import { dequal } from "dequal";
+import { WITHHELD } from "../base/credential-names.ts";
 import { base64Of, decodeBytes } from "../base/encoding.ts";
 import { memoize } from "../base/memoize.ts";
+import { redactAgain, withoutSetItem } from "../documents/redaction.ts";
+import type { DriftStatus } from "../documents/status-document.ts";
 import { isJsonList, isJsonObject, type Json } from "../object/json.ts";
+import { pointerSegments } from "../object/pointer.ts";
+import type { KnownSecrets } from "./known-secrets.ts";
 
 /** Any run of this many characters of a secret counts: templates split values, and servers truncate what they quote. */
 const FRAGMENT_LENGTH = 12;
@@ -25,13 +30,22 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "running",
 ]);
 
+/** The secrets of the whole process, and the stack that asks. */
+export interface StackSecrets {
+  readonly known: KnownSecrets;
+  readonly stack: string;
+}
+
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
 export class SecretValues {
   readonly #fragments = new Set<string>();
   readonly #lengths = new Set<number>();
   readonly #words = new Set<string>();
+  readonly #shared: StackSecrets | undefined;
 
-  constructor(secrets: Iterable<string>) {
+  /** @param shared Counts in live values and messages only. */
+  constructor(secrets: Iterable<string>, shared?: StackSecrets) {
+    this.#shared = shared;
     for (const secret of new Set(secrets)) {
       const trimmed = secret.trim();
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
@@ -48,22 +62,51 @@ export class SecretValues {
     return CHECKSUM.test(text) || this.#isIn(text) || this.#isIn(decodeBytes(text) ?? "");
   }
 
-  /** Masks a live value into which a secret was pasted. To mask what Git shows would reveal that it is also a secret. */
-  maskPasted(live: Json | undefined, desired: Json | undefined): Json | undefined {
-    if (this.#fragments.size === 0) return live;
+  /** Whether a live value holds a secret that Git does not show there. To mask that would reveal that it is also a secret. */
+  isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = textsOf(desired);
-    const isPasted = textsOf(live).some(
-      (text) => !inGit.includes(text) && this.mask(text) !== text,
+    return textsOf(live).some(
+      (text) =>
+        !inGit.includes(text) &&
+        (this.mask(text) !== text ||
+          this.#findShared(text).some((secret) => !inGit.some((each) => each.includes(secret)))),
     );
-    return isPasted ? "(secret)" : live;
+  }
+
+  /** Masks a live value into which a secret was pasted. */
+  maskPasted(live: Json | undefined, desired: Json | undefined): Json | undefined {
+    return this.isPasted(live, desired) ? WITHHELD : live;
+  }
+
+  /** A path without a secret that was pasted as an item of a set list. */
+  maskPath(pointer: string): string {
+    const item = pointerSegments(pointer).find((segment) => segment.startsWith("[="));
+    return this.isPasted(item, undefined) ? withoutSetItem(pointer) : pointer;
+  }
+
+  /** Masks what was pasted in an entry of the status or a report. An entry without a secret keeps its identity. */
+  maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
+    if (!this.isPasted(entry.live, entry.desired)) return entry;
+    return { ...entry, path: withoutSetItem(entry.path), live: redactAgain(WITHHELD) };
+  }
+
+  /** Masks the secrets of all stacks in a live text. */
+  maskValue(text: string): string {
+    const found = this.#findShared(text).toSorted((a, b) => b.length - a.length);
+    return this.mask(found.reduce((rest, secret) => rest.replaceAll(secret, WITHHELD), text));
+  }
+
+  #findShared(text: string): readonly string[] {
+    return this.#shared?.known.findIn(text, this.#shared.stack) ?? [];
   }
 
   mask(text: string): string {
+    if (this.#fragments.size === 0) return text;
     let masked = "";
     let hiddenUntil = 0;
     for (let index = 0; index < text.length; index += 1) {
       const length = this.#matchAt(text, index);
-      if (index >= hiddenUntil) masked += length > 0 ? "(secret)" : text.charAt(index);
+      if (index >= hiddenUntil) masked += length > 0 ? WITHHELD : text.charAt(index);
       hiddenUntil = Math.max(hiddenUntil, index + length);
     }
     return masked;
@@ -71,7 +114,7 @@ export class SecretValues {
 
   /** A copy of plain data with its free texts masked. Ids and codes stay. */
   maskMessages<Data extends object>(data: Data): Data {
-    if (this.#fragments.size === 0) return data;
+    if (this.#fragments.size === 0 && this.#shared?.known.isEmpty !== false) return data;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
     return this.#maskField(data, "") as Data;
   }
@@ -92,7 +135,10 @@ export class SecretValues {
   });
 
   #maskField(value: unknown, field: string): unknown {
-    if (typeof value === "string") return MESSAGE_FIELDS.has(field) ? this.mask(value) : value;
+    if (typeof value === "string") {
+      if (!MESSAGE_FIELDS.has(field)) return value;
+      return this.mask(this.#shared?.known.maskMessage(value) ?? value);
+    }
     if (isJsonList(value)) return value.map((item) => this.#maskField(item, field));
     if (!isJsonObject(value)) return value;
     return Object.fromEntries(

@@ -66,6 +66,8 @@ export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
 function writeObject(id: string, { whole, paths }: ObjectFights): readonly WrittenObject[] {
   if (whole === undefined) return [];
   const newest = [...paths]
+    // The path of an item of a set list holds its value, which may be a credential. The object's own count remains.
+    .filter(([path]) => !path.includes("/[="))
     .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
     .slice(0, PATHS_MAX)
     .map(([path, each]): [string, WrittenFight] => [path, writeFight(each)]);

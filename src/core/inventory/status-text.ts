@@ -1,4 +1,5 @@
 import { utf8Size } from "../base/encoding.ts";
+import { redactEntry } from "../documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { parseJson } from "../object/json.ts";
@@ -55,5 +56,6 @@ function withoutCount(text: string): string {
 /** People can edit the ConfigMap, so invalid text counts as no status. */
 export function readStatus(text: string): StackStatus | undefined {
   const parsed = statusDocumentSchema.safeParse(parseJson(text));
-  return parsed.success ? parsed.data.stacks[0] : undefined;
+  const status = parsed.data?.stacks[0];
+  return status && { ...status, drift: status.drift.map(redactEntry) };
 }

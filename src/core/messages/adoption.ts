@@ -29,13 +29,17 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
   "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
   "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
-  masked: "the value looks like a credential or is over 1 KiB: review it, then run lockstep adopt",
+  masked: "the value is over 1 KiB, or replaces a credential: review it, then run lockstep adopt",
+  credential:
+    "the value holds a credential, which is never written into Git: put it in a Secret and refer to that",
+  "values-off":
+    "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
   encrypted:
     "the object holds secret values: edit its file with sops, or change the Secret that provides them",
   "missing-object":
     "the object was deleted from the cluster: delete its manifest to adopt the deletion",
   ownership: "the value matches Git; only field ownership differs",
-  "control-key": "the field is set by Lockstep or the API server and is never adopted",
+  "control-key": "the field is set by Lockstep, kubectl or the API server and is never adopted",
   "no-manifest": "the file no longer contains this object's manifest",
   "no-file": "its file is missing, is a symbolic link, or is not editable text",
   already: "the file already has this value: commit and push it",

@@ -1,8 +1,9 @@
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import { showText } from "../base/masking.ts";
-import { isSetByAgent } from "../documents/drift-entries.ts";
-import { redactValue, showPath } from "../documents/redaction.ts";
+import { isLastApplied, isSetByAgent } from "../documents/drift-entries.ts";
+import { redactValue, showPath, withoutSetItem } from "../documents/redaction.ts";
 import type { Drift, DriftAction, LeavingMode } from "../drift/drift.ts";
+import { holdsCredential } from "../object/credentials.ts";
 import { canonicalText, type Json } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
 
@@ -107,6 +108,7 @@ export function isReportable(drift: OfferedDrift): boolean {
   return (
     (drift.class === "missing" || (CLASSES.has(drift.class) && drift.path !== "")) &&
     !isSetByAgent(drift.path) &&
+    !isLastApplied(drift.path) &&
     showPath(drift.path) === drift.path &&
     showText(drift.manager) === drift.manager
   );
@@ -116,8 +118,16 @@ export function isReportable(drift: OfferedDrift): boolean {
 export function withholdValues(found: OfferableDrift, privacy?: UnadoptedReason): OfferableDrift {
   const { drift, unadoptable } = found;
   if (privacy === undefined && isOfferable(drift)) return found;
-  const withheld = drift.withheld ?? unadoptable?.reason ?? privacy ?? "masked";
-  return { ...found, drift: { ...drift, desired: undefined, live: undefined, withheld } };
+  const masked = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
+  const withheld = drift.withheld ?? unadoptable?.reason ?? privacy ?? masked;
+  return { ...found, drift: withoutValues(drift, withheld) };
+}
+
+/** A drift that can only be reported. */
+export function withoutValues(drift: OfferedDrift, withheld: UnadoptedReason): OfferedDrift {
+  // The path of an item of a set list holds its value.
+  const path = withoutSetItem(drift.path);
+  return { ...drift, path, desired: undefined, live: undefined, withheld };
 }
 
 function isShown(place: OfferedDrift, value: Json | undefined): boolean {

@@ -1,7 +1,7 @@
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
 import { findComputed } from "../adopt/eligibility.ts";
 import { followPath, parsePath } from "../adopt/paths.ts";
-import { redactAgain } from "../documents/redaction.ts";
+import { redactAgain, withoutSetItem } from "../documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { type SecretValues, textsOf } from "../inputs/secret-values.ts";
 import type { Manifest } from "../manifest/manifest.ts";
@@ -30,6 +30,7 @@ export class PrivateValues {
   find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
     const texts = textsOf([live ?? null, desired ?? null]);
     if (texts.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
+    if (this.#secrets.isPasted(live, desired)) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
     const computed = manifest && findComputed(manifest, path);
     const held = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
@@ -39,30 +40,17 @@ export class PrivateValues {
     return held.every((each) => inGit.some((text) => text.includes(each))) ? undefined : "rendered";
   }
 
-  hideInDrift(drift: DriftStatus): DriftStatus {
+  hideInDrift<Entry extends DriftStatus>(drift: Entry): Entry {
     const id = parseObjectId(drift.id);
-    if (id === undefined || this.find({ ...drift, id }) === undefined) return drift;
-    const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
-      value === null || value === "(secret)" ? value : redactAgain(HIDDEN),
-    );
-    return { ...drift, desired, live };
+    return id === undefined || this.find({ ...drift, id }) === undefined
+      ? drift
+      : hideValues(drift);
   }
 
   /** Blockers quote versions, which may come from variables. */
   hideInBlockers(status: StackStatus): StackStatus {
     if (this.#variables.length === 0) return status;
-    const hidden = this.#statuses.get(status) ?? {
-      ...status,
-      objects: status.objects.map((object) => ({
-        ...object,
-        blockers: object.blockers.map((each) => ({
-          ...each,
-          want: this.#hide(each.want),
-          have: this.#hide(each.have),
-          ...(each.note === undefined ? {} : { note: this.#hide(each.note) }),
-        })),
-      })),
-    };
+    const hidden = this.#statuses.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
     this.#statuses.set(status, hidden);
     return hidden;
   }
@@ -70,4 +58,31 @@ export class PrivateValues {
   #hide(text: string): string {
     return this.#variables.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
   }
+}
+
+/** An entry that says only whether Git and the cluster have a value. */
+export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
+  const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
+    value === null || value === "(secret)" ? value : redactAgain(HIDDEN),
+  );
+  return { ...drift, path: withoutSetItem(drift.path), desired, live };
+}
+
+/** A status whose blockers quote no version or message. */
+export function hideBlockers(status: StackStatus): StackStatus {
+  return mapBlockers(status, (text) => text && HIDDEN);
+}
+
+function mapBlockers(status: StackStatus, hide: (text: string) => string): StackStatus {
+  const objects = status.objects.map((object) => {
+    if (object.blockers.length === 0) return object;
+    const blockers = object.blockers.map((each) => ({
+      ...each,
+      want: hide(each.want),
+      have: hide(each.have),
+      ...(each.note === undefined ? {} : { note: hide(each.note) }),
+    }));
+    return { ...object, blockers };
+  });
+  return { ...status, objects };
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { driftIdentity } from "../documents/drift-entries.ts";
+import { redactEntry } from "../documents/redaction.ts";
 import { type DriftStatus, driftSchema } from "../documents/status-document.ts";
 import { parseJsonText } from "../object/json.ts";
 
@@ -99,5 +100,5 @@ export function readQueue(text: string): ReportQueue {
   const { data } = queuedDriftsSchema.safeParse(parseJsonText(text)?.value);
   return data === undefined
     ? EMPTY_QUEUE
-    : { ...EMPTY_QUEUE, passed: data.slice(-REPORT_ENTRIES_MAX) };
+    : { ...EMPTY_QUEUE, passed: data.slice(-REPORT_ENTRIES_MAX).map(redactEntry) };
 }

@@ -122,9 +122,10 @@ function describeField(path: FieldPath, { input, entries, applied }: Ground): Fi
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
   const where = { ...place, isSetByGit, hasOwn, release, released, object, change };
+  const shownPath = showPath(input.secrets?.maskPath(text) ?? text);
   return {
-    path: shown(text),
-    where: readablePath(shown(text)),
+    path: shownPath,
+    where: readablePath(shownPath),
     value: redactValue(place, input.secrets?.maskPasted(value, wanted) ?? value),
     setByGit: isSetByGit,
     ...(isOther ? { desired: redactValue(place, wanted) } : {}),

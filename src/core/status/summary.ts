@@ -1,9 +1,10 @@
 import { isDenial, withMissingRule } from "../access/denial.ts";
+import { WITHHELD } from "../base/credential-names.ts";
 import { groupBy } from "../base/group-by.ts";
 import type { Problem } from "../base/problem.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
-import { maskMessage } from "../documents/redaction.ts";
+import { maskMessage, withoutSetItem } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -139,7 +140,7 @@ function summarizeStack(
     writes: record.writes,
     objects,
     drift: keepAnswered(record.previous.drift, [...present, ...standing]),
-    fights: record.fights,
+    fights: record.fights.map((each) => maskFight(each, record)),
     orphans: record.plan.orphans.map((each) => summarizeOrphan(each, record)),
     cycles: record.cycles,
     problems: record.problems,
@@ -166,6 +167,12 @@ function summarizeStack(
     positions,
     judged: { has: (id) => positions.has(id) && !unjudged.has(id) },
   };
+}
+
+function maskFight(fight: FightStatus, { secrets }: PassRecord): FightStatus {
+  const { allow: _, ...rest } = fight;
+  const path = secrets?.maskPath(fight.path) ?? fight.path;
+  return path === fight.path ? fight : { ...rest, path };
 }
 
 function isDeferred(plan: ObjectPlan, record: PassRecord): boolean {
@@ -223,7 +230,7 @@ function summarizeObject(
   record: PassRecord,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
-  return {
+  const status: ObjectStatus = {
     id,
     tier: plan.tier,
     phase: phaseOf(plan, record),
@@ -239,6 +246,8 @@ function summarizeObject(
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
   };
+  const hasMessages = plan.cause !== undefined || plan.conditions.length + plan.blockers.length > 0;
+  return hasMessages ? (record.secrets?.maskMessages(status) ?? status) : status;
 }
 
 /** What was deleted to be made anew carries nothing that was applied. */
@@ -265,14 +274,20 @@ function driftsOf(
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, record);
-    const { live, desired } = planned.drift;
-    const shown = { ...planned.drift, live: record.secrets?.maskPasted(live, desired) ?? live };
-    const told = describeDrift(shown, { ...planned, action });
+    const shown = withoutPasted(planned, record);
+    const told = describeDrift(shown.drift, { ...shown, action });
     const isRolled = action === "reverted" && planned.rollsPods === true;
     const drift: DriftStatus = isRolled ? { ...told, rollsPods: true } : told;
     const seenAt = seen.get(driftIdentity(drift)) ?? record.now;
     return addRevertTime({ ...drift, seenAt }, record.fights);
   });
+}
+
+/** The whole value is judged, before it is cut. */
+function withoutPasted(planned: PlannedDrift, { secrets }: PassRecord): PlannedDrift {
+  const { drift } = planned;
+  if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
+  return { ...planned, drift: { ...drift, path: withoutSetItem(drift.path), live: WITHHELD } };
 }
 
 function foundOf(plan: ObjectPlan, record: PassRecord): readonly OfferableDrift[] {

@@ -94,7 +94,6 @@ describeReal("The first sync of what a person made", () => {
     expect(valueAt(after, "spec", "names")).toMatchObject({ singular: "widget" });
     expect(valueAt(after, "spec", "names", "shortNames")).toBeUndefined();
     expect(status.drift.filter((each) => each.class === "added").map(({ path }) => path)).toEqual([
-      "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration",
       "/spec/names/shortNames",
     ]);
   });

@@ -121,6 +121,7 @@ function normaliseReports(
     everyMs: every,
     offerMs: offer,
     people,
+    values: written.values,
     author,
     trailers,
     signingKeyFile: written.signingKeyFile,

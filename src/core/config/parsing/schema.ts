@@ -264,6 +264,7 @@ const reports = section({
   every: text(checkDuration("1s", "168h")).default(300_000),
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
   people: z.array(text(checkManagerPattern)).default([]),
+  values: z.boolean().default(true),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
   trailers: shortList(text(checkTrailer), 20, "at most twenty trailers").default([]),
   signingKeyFile: plain.optional(),

@@ -1,3 +1,4 @@
+import { isLastApplied } from "../../documents/drift-entries.ts";
 import { attributeTransferred } from "../../drift/attribution.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift } from "../../drift/drift.ts";
@@ -48,8 +49,10 @@ function findTakings(item: ObjectCase, { found }: DriftDecision): readonly Takin
   const isGone = item.live === undefined && item.lastApplied.kind !== "none";
   if (isGone) return [takingOf(missingDrift(item.manifest.id))];
   const scope = scopeOf(item);
+  // Removing kubectl's annotation counts only once the object is ours: then a client keeps applying it.
   return found
     .filter((each) => isToRevert(each) && isInScope(each, scope))
+    .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))
     .map((each) => takingOf(nameDrift(each, item)));
 }
 

@@ -1,6 +1,8 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { shortText } from "../../base/masking.ts";
 import { shortCommit } from "../../base/text.ts";
+import { isLastApplied } from "../../documents/drift-entries.ts";
+import { showPath } from "../../documents/redaction.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
@@ -136,11 +138,13 @@ function unsettledConditions({ memory }: ObjectCase, { drift }: Decision): reado
 }
 
 function driftConditions(decision: Decision): readonly Condition[] {
-  const values = decision.drift.found.filter((each) => each.concerns === "value");
+  const values = decision.drift.found.filter(
+    (each) => each.concerns === "value" && !isLastApplied(each.drift.path),
+  );
   const [first] = values;
   if (first === undefined) return [];
   const more = values.length > 1 ? ` and ${values.length - 1} more` : "";
-  const message = `${readablePath(first.drift.path)} is ${first.drift.class}${more}`;
+  const message = `${readablePath(showPath(first.drift.path))} is ${first.drift.class}${more}`;
   return [{ type: "Drifted", message }];
 }
 

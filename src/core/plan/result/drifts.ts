@@ -1,4 +1,5 @@
 import { showText } from "../../base/masking.ts";
+import { isLastApplied } from "../../documents/drift-entries.ts";
 import { showPath } from "../../documents/redaction.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
@@ -32,6 +33,7 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
     decision.step,
     decision.drift.found
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
+      .filter((each) => !isLeftByClientSideApply(each.drift))
       .map((each) => againstGit(each, item))
       .map((each) => plannedDrift(nameDrift(each, item), actionOf(each, decision, item), item)),
   );
@@ -53,6 +55,11 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
  */
 function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
+}
+
+/** The write removes kubectl's annotation and takes its fields over. Neither is a difference from Git. */
+function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean {
+  return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
 }
 
 /**

@@ -6,6 +6,7 @@ import { redactValue, showPath } from "../../documents/redaction.ts";
 import type { StackStatus } from "../../documents/status-document.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { explainUnadopted } from "../../messages/adoption.ts";
+import { maskLines } from "../../object/credentials.ts";
 import { objectKey } from "../../object/object-id.ts";
 
 /** What may be shown of an adopt edit. @param files - The texts before it. */
@@ -32,7 +33,7 @@ export function describeAdoption(
     })),
     files: [...adoption.files].map(([path, text]) => ({
       path,
-      diff: maskCredentials(renderDiff(path, of.files.get(path) ?? "", text)),
+      diff: maskCredentials(renderDiff(path, maskLines(of.files.get(path) ?? ""), maskLines(text))),
     })),
     problems,
     refusals,

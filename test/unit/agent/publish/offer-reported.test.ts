@@ -24,7 +24,7 @@ test("drift with a credential is reported and stored without its value", async (
   await poll(world);
   const { storedText } = world.stack.pullRequests;
   expect(world.forge.pulls).toMatchObject([
-    { state: "open", body: expect.stringContaining("looks like a credential") },
+    { state: "open", body: expect.stringContaining("holds a credential") },
   ]);
   expect(world.forge.offer?.files.has("a.yaml")).toBe(false);
   expect(JSON.stringify([world.forge.pulls, storedText])).not.toContain("hunter2");

@@ -1,0 +1,33 @@
+import { memoizeScan } from "../../core/base/memoize.ts";
+import { KnownSecrets } from "../../core/inputs/known-secrets.ts";
+import type { Manifest } from "../../core/manifest/manifest.ts";
+import { kindKey } from "../../core/object/object-id.ts";
+import type { Following } from "../../ports/cluster-port.ts";
+import { kindKeyOf } from "../runtime/selections.ts";
+
+/** Where a stack has secret values. */
+export interface SecretSources {
+  /** Decrypted values, and variables from Secrets. */
+  readonly values: ReadonlySet<string>;
+  readonly manifests: readonly Manifest[] | undefined;
+  readonly watches: readonly Following[];
+}
+
+/** Collects the secret values of the stacks in one process, from what they hold in memory. */
+export class SecretCollector {
+  readonly known = new KnownSecrets();
+  readonly #secretsOf = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(({ id }) => kindKey(id) === "Secret"),
+  );
+
+  collect(stack: string, { values, manifests, watches }: SecretSources): void {
+    this.known.addValues(stack, values);
+    for (const { body } of manifests === undefined ? [] : this.#secretsOf(manifests)) {
+      this.known.addSecret(stack, body);
+    }
+    for (const watch of watches) {
+      if (kindKeyOf(watch.selection) !== "Secret") continue;
+      for (const secret of watch.state().objects.values()) this.known.addSecret(stack, secret);
+    }
+  }
+}

@@ -1,0 +1,100 @@
+/** Shown in place of a value that is withheld. */
+export const WITHHELD = "(secret)";
+
+/** These count anywhere in a name, also at the end of a word, as in `PGPASSWORD`. */
+const CREDENTIAL_WORD =
+  /(?:password|passwd|passphrase|secret|token|credential)s?\b|\b(?:pwd|dsn|creds|authorization|requirepass|masterauth)\b/;
+
+/** Common in other meanings, so these count only at the end of a name. */
+const LAST_WORD = /\b(?:keys?|(?:db|pg|smtp)?pass|pw|auth|cookie|connection ?string)$/;
+
+const QUALIFIED_KEY =
+  /\b(?:api|access|secret|private|license|master|auth|app|ssh|signing|encryption) ?keys?\b/;
+
+/** Suffixes that say only how a value is encoded. */
+const ENCODING = /(?: (?:\d+|data|value|base|b|hex|pem|json|txt))+$/;
+
+/** A name that ends in one of these holds a reference or a setting, such as `secretName` or `TOKEN_TTL`. */
+const SETTING_WORDS: ReadonlySet<string> = new Set(
+  `name names namespace namespaces ref refs selector file files filename path paths dir directory mount volume
+  url uri endpoint host port address arn region kind group type class provider store source from template items
+  mode policy method algorithm encoding encryption format size length count limit version prefix header field
+  ttl timeout interval duration period lifetime expiry expiration seconds minutes hours days age
+  enabled disabled required optional audience audiences issuer labels annotations`.split(/\s+/),
+);
+
+/** Names that contain a credential word and hold something else. */
+const OTHER_MEANING =
+  /^(?:max|min|num) |\b(?:(?:topology|label|selector|taint|toleration|partition|sort|cache|public|foreign|password|username|user) keys?|(?:existing|pull|tls|ssl|ca|cert|certificate|credentials|from) secrets?|(?:proxy|fastcgi|uwsgi|grpc) pass)$/;
+
+/** Lockstep's own annotations, and those of ingress controllers that name a Secret. */
+const REFERENCE_ANNOTATION = /(?:^|\.)lockstep\.dev\/|ingress\.kubernetes\.io\/.*secret$/;
+
+const NAME_LENGTH_MAX = 320;
+
+/** Every name of a credential contains one of these. Most names and texts do not, which saves splitting them. */
+export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|connection/i;
+
+/** The lower-case words of a name in any spelling, joined by spaces. The domain of a label or annotation is left out. */
+function wordsOf(name: string): string {
+  const own = name.slice(name.lastIndexOf("/") + 1).slice(-NAME_LENGTH_MAX);
+  const words = own.match(/[A-Z]{2,}s(?![a-z])|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+/g) ?? [];
+  return words.join(" ").toLowerCase().replace(ENCODING, "");
+}
+
+/** Whether a name says that its value is a reference or a setting. */
+export function isSettingName(name: string): boolean {
+  const words = wordsOf(name);
+  return (
+    SETTING_WORDS.has(words.slice(words.lastIndexOf(" ") + 1)) ||
+    OTHER_MEANING.test(words) ||
+    REFERENCE_ANNOTATION.test(name)
+  );
+}
+
+/** Whether the name of a field, variable, header or flag says that its value is a credential. */
+export function isCredentialName(name: string): boolean {
+  if (!CREDENTIAL_HINT.test(name)) return false;
+  const words = wordsOf(name);
+  const hasWord = [CREDENTIAL_WORD, LAST_WORD, QUALIFIED_KEY].some((each) => each.test(words));
+  return hasWord && !isSettingName(name);
+}
+
+/** Nothing, a switch, a reference to a variable, or a mask. */
+const HARMLESS =
+  /^(?:|true|false|yes|no|on|off|null|none|\$\([A-Z_][A-Z\d_]*\)|\$\{[A-Z_][A-Z\d_]*\}|\$[A-Z_]+|\((?:secret|credentials|hidden)\))$/;
+
+/** Whether a value may be shown even under the name of a credential. */
+export function isHarmless(value: string): boolean {
+  return HARMLESS.test(value.trim().replace(/^(["'])(.*)\1[,;]?$/, "$2"));
+}
+
+/** A mask, or the start of a map, whose members have names of their own. */
+const NO_VALUE = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
+
+/** A value in quotes, or up to the next space. */
+const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
+
+/**
+ * Withholds the value after each match of `lead` whose first defined group is the name of a credential.
+ *
+ * @param lead Global.
+ */
+export function maskAfter(text: string, lead: RegExp): string {
+  if (!CREDENTIAL_HINT.test(text)) return text;
+  let masked = "";
+  let end = 0;
+  for (const match of text.matchAll(lead)) {
+    const name = match.slice(1).find((group) => group !== undefined) ?? "";
+    if (match.index < end || !isCredentialName(name)) continue;
+    const start = match.index + match[0].length;
+    if (NO_VALUE.test(text.slice(start, start + 16))) continue;
+    VALUE.lastIndex = start;
+    const value = VALUE.exec(text)?.[0] ?? "";
+    if (isHarmless(value)) continue;
+    const quote = /^(?:\\?"|')/.exec(value)?.[0] ?? "";
+    masked += `${text.slice(end, start)}${quote}${WITHHELD}${quote}`;
+    end = start + value.length;
+  }
+  return masked + text.slice(end);
+}

@@ -1,0 +1,191 @@
+import {
+  CREDENTIAL_HINT,
+  isCredentialName,
+  isHarmless,
+  isSettingName,
+  maskAfter,
+  WITHHELD,
+} from "../base/credential-names.ts";
+import { maskCredentials } from "../base/masking.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  parseJsonText,
+  textAt,
+} from "./json.ts";
+import { pointerSegments } from "./pointer.ts";
+
+/**
+ * What the names above a value say about it. Under `reference`, the field `key` names an entry of another object. Under
+ * `selector`, which includes tolerations and the schema of a CRD, no name is that of a credential.
+ */
+type Scope = "plain" | "credential" | "auth" | "reference" | "selector";
+
+const SELECTOR =
+  /^(?:selector|match(?:Labels|Expressions|Fields|LabelExpressions)|tolerations|taints|openAPIV3Schema)$|[a-z]Selector$/;
+const REFERENCE = /Refs?$|^(?:items|configMap|valueFrom|extract)$/;
+/** The value of a pair such as an `env` entry or a header. */
+const PAIR_VALUE = /^(?:value|values|default)$/;
+const FLAG = /^--?[\w.-]+$/;
+
+/** Deeper values would exhaust the stack. */
+const DEPTH_MAX = 200;
+
+/**
+ * A value without its credentials: whatever is under the name of one, and whatever has the form of one.
+ *
+ * @param pointer Where the value is in its object, as in `Drift`.
+ */
+export function maskValue(pointer: string, value: Json): Json {
+  return maskIn(scopeAt(pointer), value, 0);
+}
+
+export function holdsCredential(pointer: string, value: Json | undefined): boolean {
+  return value !== undefined && !isJsonEqual(maskValue(pointer, value), value);
+}
+
+/** Whether the names in a path are those of a credential. */
+export function isCredentialPath(pointer: string): boolean {
+  return isWithheld(scopeAt(pointer));
+}
+
+function isWithheld(scope: Scope): boolean {
+  return scope === "credential" || scope === "auth";
+}
+
+function scopeAt(pointer: string): Scope {
+  // Prometheus and other operators list the Secrets to mount here.
+  if (/^\/spec\/secrets(?:\/\[=|$)/.test(pointer)) return "reference";
+  let scope: Scope = "plain";
+  let pairName: string | undefined;
+  for (const segment of pointerSegments(pointer)) {
+    const isItem = segment.startsWith("[");
+    if (!isItem) scope = enter(scope, segment, pairName);
+    pairName = isItem ? /[[,](?:name|key)="?([^",\]]*)/.exec(segment)?.[1] : undefined;
+  }
+  return scope;
+}
+
+/** The scope of a field. `pairName` is the `name` beside it. */
+function enter(scope: Scope, name: string, pairName: string | undefined): Scope {
+  if (scope === "selector" || SELECTOR.test(name)) return "selector";
+  if (REFERENCE.test(name) || (scope === "reference" && name === "key")) return "reference";
+  // A section `auth` mostly holds settings, unlike the `auth` of a Docker configuration.
+  if (name === "auth" && scope !== "credential") return "auth";
+  if (pairName !== undefined && PAIR_VALUE.test(name) && isCredentialName(pairName)) {
+    return "credential";
+  }
+  const isCredential = scope === "credential" ? !isSettingName(name) : isCredentialName(name);
+  return isCredential ? "credential" : "plain";
+}
+
+function maskIn(scope: Scope, value: Json, depth: number): Json {
+  if (value === null || typeof value === "boolean") return value;
+  if (typeof value !== "object") {
+    if (isWithheld(scope) && !isHarmless(String(value))) return WITHHELD;
+    return typeof value === "string" ? maskString(value, depth) : value;
+  }
+  if (depth >= DEPTH_MAX) return "(too deep to show)";
+  if (isJsonList(value)) {
+    return value.map((item, index) =>
+      maskIn(followsCredentialFlag(value[index - 1], item) ? "credential" : scope, item, depth + 1),
+    );
+  }
+  return Object.fromEntries(
+    Object.entries(value).map(([name, member]) => [
+      maskCredentials(name),
+      maskIn(scopeOfMember(scope, value, name), member, depth + 1),
+    ]),
+  );
+}
+
+function followsCredentialFlag(before: Json | undefined, item: Json): boolean {
+  if (typeof before !== "string" || typeof item !== "string") return false;
+  return FLAG.test(before) && !item.startsWith("--") && isCredentialName(before);
+}
+
+function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
+  if (object["kind"] === "Secret" && (name === "data" || name === "stringData")) {
+    return "credential";
+  }
+  if (namesEntry(object, name)) return "reference";
+  return enter(scope, name, textAt(object, "name") ?? textAt(object, "key"));
+}
+
+/** Whether a `key` names an entry, as in `{name: db, key: password}`, judging by the fields beside it. */
+function namesEntry(object: JsonObject, name: string): boolean {
+  if (name === "secretKey") return "remoteRef" in object;
+  if (name !== "key") return false;
+  if (["operator", "effect", "path", "value"].some((field) => field in object)) return true;
+  // A generated key has digits in several places.
+  return (
+    ("name" in object || "secretName" in object) &&
+    /^[a-z._-]*\d{0,4}[a-z._-]{0,20}$/i.test(textAt(object, "key")?.slice(0, 253) ?? "")
+  );
+}
+
+function maskString(text: string, depth: number): string {
+  if (!CREDENTIAL_HINT.test(text)) return maskCredentials(text);
+  const parsed = /^\s*[[{]/.test(text) ? parseJsonText(text)?.value : undefined;
+  if (!isJsonObject(parsed) && !isJsonList(parsed)) return maskLines(maskCredentials(text));
+  const masked = maskIn("plain", parsed, depth + 1);
+  if (isJsonEqual(masked, parsed)) return text;
+  return JSON.stringify(masked, undefined, text.trim().includes("\n") ? 2 : undefined);
+}
+
+/** `name: value` or `name = value`, as in YAML, INI, TOML, properties and dotenv files, even in a comment. */
+const ASSIGNMENT =
+  /^((?:[#;]\s?)?(?:export )?["']?([\w./-]{1,320})["']?\s{0,80}(?::(?=\s|$)|=>?)\s*)(.*)$/s;
+
+/** `name value`, as in the files of Redis and nginx. */
+const DIRECTIVE = /^(([\w.-]{1,100})\s+)(\S+|"[^"]*";?)\s*$/;
+
+/** Within a line: `--password x`, `key=x`, `{ password: x }`, `define('PASSWORD', 'x')` and `<password>x`. */
+const INLINE =
+  /(?<![\w-])--?([\w.-]{1,100})[ \t]+(?!--)|(?<![\w.-])(key)=|(?<![\w.-])(?!key\b)([\w.-]{1,100})["']?(?:[ \t]{0,9}(?:=>?|:=)[ \t]{1,9}|:[ \t]{1,9}|:(?=["']))|\(["']([\w.-]{1,100})["'], ?/gi;
+const XML_ELEMENT = /(<([\w.:-]{1,100})(?:\s[^<>]{0,200})?>)([^<\n]+)(?=<\/)/g;
+
+interface Block {
+  readonly indent: number;
+  readonly scope: Scope;
+  /** The last `name` among its lines. */
+  pairName?: string;
+}
+
+/** Withholds the credentials in a configuration file or command line. Every line stays in its place. */
+export function maskLines(text: string): string {
+  const root: Block = { indent: -1, scope: "plain" };
+  const blocks: Block[] = [];
+  const isFile = /\n|^requirepass /.test(text);
+  return text.replaceAll(/^([ \t]*(?:- +)?)(\S.*)$/gm, (_, lead: string, line: string) => {
+    while ((blocks.at(-1)?.indent ?? -1) >= lead.length) blocks.pop();
+    const parent = blocks.at(-1) ?? root;
+    const [, head = "", name, value = line] = ASSIGNMENT.exec(line) ?? [];
+    // Below a credential, what looks like `name=` may be a line of base64.
+    if (name === undefined || (parent.scope === "credential" && !/:\s*$/.test(head))) {
+      return lead + maskRest(parent.scope, isFile ? maskDirective(line) : line);
+    }
+    const scope = enter(parent.scope, name, parent.pairName);
+    if (name === "name") parent.pairName = value.trim().replaceAll(/["']/g, "");
+    blocks.push({ indent: lead.length, scope });
+    const opensBlock = /^(?:[|>][+-]?|[[{])\s*$/.test(value);
+    return lead + head + (opensBlock ? value : maskRest(scope, value));
+  });
+}
+
+function maskDirective(line: string): string {
+  const [, head = "", name = "", value = ""] = DIRECTIVE.exec(line) ?? [];
+  return isCredentialName(name) && !isHarmless(value) ? head + WITHHELD : line;
+}
+
+function maskRest(scope: Scope, text: string): string {
+  if (isWithheld(scope)) return isHarmless(text) ? text : WITHHELD;
+  return maskAfter(text, INLINE).replaceAll(
+    XML_ELEMENT,
+    (whole, tag: string, name: string, value: string) =>
+      isCredentialName(name) && !isHarmless(value) ? tag + WITHHELD : whole,
+  );
+}

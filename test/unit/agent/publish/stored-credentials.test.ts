@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { renderStatusText } from "../../../../src/core/inventory/status-text.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { drifts, JSON_FILE, stored } from "../../../support/agent/report-world.ts";
+
+const SECRET = `apiVersion: v1
+kind: Secret
+metadata: { name: db }
+stringData: { url: pasted-from-db }
+`;
+
+/** As an earlier release stored them: a password by its name, a value of a Secret, and a harmless one. */
+const [ENTRY] = drifts("a");
+const EARLIER = [
+  { ...ENTRY, path: "/spec/env/[name=DB_PASSWORD]/value", live: "typed-by-hand" },
+  { ...ENTRY, path: "/data/x", live: "pasted-from-db" },
+  { ...ENTRY, path: "/data/y", live: "harmless" },
+];
+
+async function runOnce(world: FakeStack): Promise<void> {
+  await world.stack.source.fetch();
+  await world.stack.pass();
+  await world.stack.flush();
+  await world.stack.recorder.flush();
+}
+
+/** A stack whose state ConfigMap holds these entries in its status and, if asked, in its queue. */
+async function openUpgraded(isQueued: boolean): Promise<FakeStack> {
+  const first = openFakeStack();
+  first.source.commit({ "a.yaml": configMapText("a", "1"), "db.yaml": SECRET });
+  await runOnce(first);
+  const status = renderStatusText({ ...first.stack.status, drift: EARLIER });
+  await first.stack.state.write(() => ({ status, queue: isQueued ? JSON.stringify(EARLIER) : "" }));
+  return openFakeStack({ like: first });
+}
+
+function valuesIn(text: string): readonly string[] {
+  return EARLIER.map(({ live }) => live).filter((value) => text.includes(value));
+}
+
+test("a report that an earlier release queued is pushed, and its status stored, without credentials", async () => {
+  const world = await openUpgraded(true);
+
+  await runOnce(world);
+
+  expect(stored(world.ledger)).toBe("none: a reverted, a reverted, a reverted");
+  expect(valuesIn([...world.ledger.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn(JSON.stringify((await world.stack.state.read()).content))).toEqual(["harmless"]);
+});
+
+test("credentials in the report on the branch are not repeated, nor copied into a pull request", async () => {
+  const world = await openUpgraded(false);
+  const entries = EARLIER.map((each) => ({ ...each, state: "reverted" }));
+  const lists = { ignored: [], held: [], fights: [], tiers: [] };
+  const report = { version: 1, cluster: "demo", stack: "shop", revision: "", dropped: 0, ...lists };
+  world.ledger.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
+
+  await runOnce(world);
+
+  expect(valuesIn([...world.stack.reports.files.values()].join("\n"))).toEqual(["harmless"]);
+});
