@@ -41,10 +41,10 @@ function overlay(entry: string): Files {
   return { "app/kustomization.yaml": `resources:\n  - ${entry} # upstream\nnamePrefix: prod-\n` };
 }
 
-test.each(["tag", "commit"])(
-  "builds a base at a %s, and needs no server after a restart",
+test.each(["v1", "refs/tags/v1", "commit"])(
+  "builds a base at %s, and needs no server after a restart",
   async (pin) => {
-    const files = overlay(`${server.url}/bases.git//web?ref=${pin === "tag" ? "v1" : commit}`);
+    const files = overlay(`${server.url}/bases.git//web?ref=${pin === "commit" ? commit : pin}`);
     expect(await renderOnce(files, options)).toMatchObject(BUILT);
     server.requests.length = 0;
     expect(await renderOnce(files, options)).toMatchObject(BUILT);
@@ -70,6 +70,7 @@ test("downloads a release file", async () => {
 
 test.each([
   ["bases.git//web", "is not pinned"],
+  ["bases.git//web?ref=refs/heads/main", "is not pinned"],
   ["latest/install.yaml", "is not pinned"],
   ["bases.git//web?ref=main", "has no tag main"],
   ["bases.git//../web?ref=v1", "leaves the repository"],

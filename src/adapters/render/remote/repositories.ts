@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../../core/base/errors.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { checkBranch } from "../../../core/config/values/git.ts";
+import { checkTag } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { parseSshAddress } from "../../../core/source/address.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
@@ -43,7 +43,7 @@ export class Repositories {
     const server = serverOf(revision.url);
     if (server === undefined) throw invalidUrl(where, "an HTTPS or SSH");
     access.check(server, where);
-    if (!checkBranch(revision.ref).ok) {
+    if (!checkTag(tagOf(revision.ref)).ok) {
       throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PINNED });
     }
     const key = `${revision.url}?ref=${revision.ref}`;
@@ -79,9 +79,7 @@ export class Repositories {
     const credentials = access.credentialsFor(server) ?? own;
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
-    const pin = /^[0-9a-f]{40}$/.test(ref)
-      ? { commit: ref }
-      : { tag: ref.replace(/^(?:refs\/)?tags\//, "") };
+    const pin = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
     return openSource(
       {
         url,
@@ -110,6 +108,10 @@ export class Repositories {
       },
     );
   }
+}
+
+function tagOf(ref: string): string {
+  return ref.replace(/^(?:refs\/)?tags\//, "");
 }
 
 /** The scheme, host and port of a repository's URL. */
