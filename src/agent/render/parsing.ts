@@ -25,7 +25,7 @@ export async function parseRendered(
       ? first
       : await parseFileAsync({ ...file, text: secondText }, variables);
   const parsed = markRendering(file, first, second);
-  const result = file.isBuilt === true ? asBuilt(parsed) : parsed;
+  const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
   return result;
 }
@@ -46,15 +46,9 @@ export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
 }
 
-function asBuilt(parsed: ParsedFile): ParsedFile {
-  if (!parsed.ok) return { ...parsed, problems: parsed.problems.map(inOutput) };
-  const { lints, leftOut } = parsed.value;
-  // A template that is switched off renders to nothing, which is not worth a mention.
-  const unread = leftOut.filter(({ fault }) => fault !== null);
-  return { ok: true, value: { ...parsed.value, lints: lints.map(inOutput), leftOut: unread } };
-}
-
-/** The line is that of the program's output, not of the file. */
-function inOutput<Remark extends { readonly where: string }>(remark: Remark): Remark {
-  return { ...remark, where: remark.where.replace(/:(\d+):\d+$/, " (rendered line $1)") };
+/** A template that is switched off renders to nothing, which is not worth a mention. */
+function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
+  if (!parsed.ok) return parsed;
+  const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);
+  return { ok: true, value: { ...parsed.value, leftOut } };
 }

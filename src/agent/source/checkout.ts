@@ -12,6 +12,7 @@ import type {
   ScopeOf,
   WrittenManifest,
 } from "../../core/manifest/manifest.ts";
+import { countRepeats } from "../../core/manifest/repeated-warnings.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/object/object-id.ts";
 import type { Desired } from "../../core/plan/model/look.ts";
 import { compileTemplates } from "../../core/restart/rules.ts";
@@ -89,12 +90,12 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   }
   const { skipped } = assembly.value;
   const manifests = await withDigests(assembly.value.manifests, options);
-  const lints = [
+  const lints = countRepeats([
     ...builder.findRendered(manifests).flatMap(describeGenerated),
     ...content.lints,
     ...assembly.value.lints,
     ...graph.lints,
-  ];
+  ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph: maskGraph(graph, mask), skipped };
   return { ok: true, value: { ...mask.maskMessages({ lints, leftOut }), unknownKinds, desired } };

@@ -13,7 +13,7 @@ type Settings = Pick<StackConfig, "namespace" | "substitute">;
 export function configuredVariables({ substitute }: Settings): Variables | undefined {
   if (substitute === undefined) return undefined;
   return {
-    values: withoutLineBreaks(substitute.vars),
+    ...withoutLineBreaks(substitute.vars),
     secretNames: [],
     isIncomplete: substitute.from.length > 0,
   };
@@ -86,7 +86,7 @@ export class VariableSources {
     }
     const values = Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
     const secretNames = [...found].flatMap(([name, { isSecret }]) => (isSecret ? [name] : []));
-    return { ok: true, value: { values: withoutLineBreaks(values), secretNames } };
+    return { ok: true, value: { ...withoutLineBreaks(values), secretNames } };
   }
 }
 
@@ -100,8 +100,15 @@ function dataOf(object: JsonObject, isSecret: boolean): readonly (readonly [stri
 }
 
 /** Flux removes them too, so a value that was read from a file has no trailing newline. */
-function withoutLineBreaks(values: Variables["values"]): Variables["values"] {
-  return Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, value.replaceAll("\n", "")]),
+function withoutLineBreaks(
+  values: Variables["values"],
+): Pick<Variables, "values" | "multilineNames"> {
+  const entries = Object.entries(values);
+  const multilineNames = entries.flatMap(([name, value]) =>
+    value.trim().includes("\n") ? [name] : [],
   );
+  return {
+    values: Object.fromEntries(entries.map(([name, value]) => [name, value.replaceAll("\n", "")])),
+    ...(multilineNames.length > 0 && { multilineNames }),
+  };
 }

@@ -3,6 +3,7 @@ import type { Problem } from "../base/problem.ts";
 import { pathText } from "../base/text.ts";
 import { TASK_KINDS } from "../manifest/hook-annotations.ts";
 import type { Lint, Manifest, ParsedFile, WrittenManifest } from "../manifest/manifest.ts";
+import { describeObject } from "../manifest/parsing/object.ts";
 import type { JsonObject } from "../object/json.ts";
 import { annotationOf } from "../object/live-object.ts";
 import { kindKey, objectKey } from "../object/object-id.ts";
@@ -107,7 +108,8 @@ function withStableName(manifest: WrittenManifest, other: WrittenManifest): Writ
     CONTROL_KEYS.recreate,
     "allowed",
   );
-  return { ...manifest, id: { ...manifest.id, name }, body };
+  const place = { ...manifest.place, object: describeObject(body) };
+  return { ...manifest, id: { ...manifest.id, name }, body, place };
 }
 
 /** A checksum over a generated value is kept too, so it no longer rolls the pods when the rest of their Secret changes. */

@@ -9,6 +9,8 @@ export interface SourceFile {
   /** Path from the repository's root, `/` between folders. */
   readonly path: string;
   readonly text: string;
+  /** A program produced the text, so its lines are not those of `path` and it cannot be edited in Git. */
+  readonly isBuilt?: boolean;
   /** A key that is repeated with another value is a warning, not an error, and the last one wins. */
   readonly allowsRepeatedKeys?: boolean;
 }
@@ -18,10 +20,17 @@ export interface ManifestPlace {
   readonly file: string;
   readonly line: number;
   readonly column: number;
+  /** Set in a program's output, whose lines the user cannot look up: the object's kind and name. */
+  readonly object?: string;
 }
 
-export function placeText({ file, line, column }: ManifestPlace): string {
-  return `${file}:${line}:${column}`;
+export function placeText({ file, line, column, object }: ManifestPlace): string {
+  return object === undefined ? `${file}:${line}:${column}` : `${file} (${object})`;
+}
+
+/** For messages that name the object themselves. */
+export function fileAndLine({ file, line, object }: ManifestPlace): string {
+  return object === undefined ? `${file}:${line}` : file;
 }
 
 /** What is known about a manifest that depends on a chart, variables or a decryption key. */
@@ -53,6 +62,8 @@ export interface Manifest {
 export interface Lint {
   readonly where: string;
   readonly what: string;
+  /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
+  readonly topic?: string;
 }
 
 /** Input from which no object was read. */

@@ -2,8 +2,6 @@ import type { SourceFile } from "../manifest/manifest.ts";
 
 /** Manifests as text, as a renderer produced them. `path` names the file that messages point to. */
 export interface RenderedFile extends SourceFile {
-  /** A program produced the text, so its lines are not those of `path` and it cannot be edited in Git. */
-  readonly isBuilt?: boolean;
   /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
   readonly hasExternalInputs?: boolean;
   /** The output of a second run on the same inputs, when it differs: the source generates values. */

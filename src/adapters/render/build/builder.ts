@@ -9,6 +9,7 @@ import { withScratch } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
 import { type Files, type Inputs, REPOSITORY } from "./inputs.ts";
+import { rejectRenderedPointers } from "./lfs.ts";
 
 const BUILDS_AT_ONCE = 2;
 const MESSAGE_LENGTH_MAX = 2_000;
@@ -45,7 +46,7 @@ export class Builder {
 
   async build(build: Build): Promise<RenderedFile> {
     return this.#queue(async () => {
-      const { files, decrypted, secrets } = await build.inputs.load(this.#sops);
+      const { files, decrypted, secrets, pointers } = await build.inputs.load(this.#sops);
       const isSecret = decrypted.size > 0;
       const exits = await this.#runAll(build, files, decrypted);
       const texts: string[] = [];
@@ -54,6 +55,7 @@ export class Builder {
         texts.push(exit.output.toString());
       }
       const [text = "", secondText = text] = texts;
+      rejectRenderedPointers(pointers, text);
       return {
         path: build.where,
         text,

@@ -3,10 +3,12 @@ import { dirname, join, posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import { foldersAbove } from "../../../core/manifest/files/source-tree.ts";
+import { isInert } from "../../../core/manifest/files/unread-input.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
+import { isLfsPointer, rejectLfsPointer } from "./lfs.ts";
 import type { TreeFile } from "./tree.ts";
 
 const FILES_MAX = 50_000;
@@ -28,6 +30,8 @@ interface Loaded {
   readonly files: Files;
   readonly decrypted: Files;
   readonly secrets: readonly string[];
+  /** Git LFS pointers among a chart's images and documents, which most templates do not read. By path in the repository. */
+  readonly pointers: Files;
 }
 
 /** The files that one build may read, by their path in its scratch folder. Collecting them reads and downloads nothing. */
@@ -82,11 +86,14 @@ export class Inputs {
   async load(sops: Pick<Sops, "decrypt">): Promise<Loaded> {
     const files = new Map<string, Buffer>();
     const decrypted = new Map<string, Buffer>();
+    const pointers = new Map<string, Buffer>();
     const limit = pLimit(READS_AT_ONCE);
     let totalBytes = 0;
     const reads = Array.from(this.#files, async ([path, { file, treatment }]) =>
       limit(async () => {
         const bytes = await file.read();
+        if (treatment !== "copy" || !isInert(file.path)) rejectLfsPointer(file.path, bytes);
+        else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
         const parts =
           treatment === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, part] of parts) {
@@ -108,7 +115,8 @@ export class Inputs {
     );
     // After all have settled, the first failure in input order wins, so a retry reports the same error.
     await Promise.allSettled(reads);
-    return { files, decrypted, secrets: [...new Set((await Promise.all(reads)).flat())] };
+    const secrets = [...new Set((await Promise.all(reads)).flat())];
+    return { files, decrypted, secrets, pointers };
   }
 
   async write(folder: string, files: Files): Promise<void> {

@@ -5,6 +5,7 @@ import { RenderError } from "../../../core/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { Inputs } from "../build/inputs.ts";
+import { rejectLfsPointer } from "../build/lfs.ts";
 import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
@@ -100,7 +101,9 @@ export class Collector {
     file: TreeFile,
     pluginUser: Folder | undefined,
   ): Promise<string> {
-    const text = decodeText(await file.read()).text;
+    const bytes = await file.read();
+    rejectLfsPointer(file.path, bytes);
+    const { text } = decodeText(bytes);
     const [value = {}] = readMappings(file.path, text);
     const from = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
     const isListOnly = Object.keys(value).every((key) =>

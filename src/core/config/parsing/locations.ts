@@ -12,6 +12,7 @@ import {
   type YAMLError,
 } from "yaml";
 import type { Parsed, Problem } from "../../base/problem.ts";
+import { findPastedLines } from "../../manifest/yaml/pasted-text.ts";
 import { isJsonObject, type Json, type Step } from "../../object/json.ts";
 
 /** A YAML document as JSON that still knows where each value stood. */
@@ -56,7 +57,9 @@ const DEPTH_MAX = 64;
  * Reads one YAML 1.2 document, in which `off` and `yes` are text. Problems never repeat the text, which may hold a secret.
  * Aliases are refused: what a stack does is read in one place.
  */
-export function locateYaml(text: string, file: string): Parsed<LocatedYaml> {
+export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
+  // A lone CR ends a line in YAML, but not for the library.
+  const text = written.replaceAll(/\r(?!\n)/g, "\n");
   function refuseFile(what: string, expected: string): Parsed<never> {
     return { ok: false, problems: [{ where: `${file}:1:1`, what, expected }] };
   }
@@ -75,6 +78,12 @@ export function locateYaml(text: string, file: string): Parsed<LocatedYaml> {
     problems: [],
   };
   const faults = [...document.errors, ...document.warnings];
+  const pasted = findPastedLines(text, document).map(({ offset, what, expected }) => ({
+    where: walk.at(offset),
+    what,
+    expected,
+  }));
+  if (pasted.length > 0) return { ok: false, problems: pasted };
   const json = readNode(document.contents, { path: [], key: 0 }, walk);
   const problems = [...walk.problems, ...faults.map((fault) => describeFault(fault, walk))];
   if (problems.length > 0) {

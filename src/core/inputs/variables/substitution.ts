@@ -11,13 +11,24 @@ import {
   valueAt,
 } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
+import {
+  type Alteration,
+  changesSpelling,
+  describeAlterations,
+  isScript,
+  losesDollar,
+  OPT_OUT,
+} from "./alterations.ts";
 import { type Expansion, expand } from "./expansion.ts";
+import { isStringField } from "./string-fields.ts";
 
 /** The variables of a stack. */
 export interface Variables {
   readonly values: Readonly<Record<string, string>>;
   /** Variables whose value comes from a Secret. */
   readonly secretNames: readonly string[];
+  /** Variables whose value had several lines before they were joined. */
+  readonly multilineNames?: readonly string[];
   /** `substitute.from` was not read because there is no cluster: an unknown variable gets a placeholder. */
   readonly isIncomplete?: boolean;
 }
@@ -27,37 +38,29 @@ interface Substitution {
   readonly isChanged: boolean;
   readonly usesSecret: boolean;
   readonly faults: readonly (Expansion["faults"][number] & { readonly path: readonly Step[] })[];
+  readonly warnings: ReturnType<typeof describeAlterations>;
 }
-
-const OPT_OUT = "kustomize.toolkit.fluxcd.io/substitute";
-
-/** Maps and lists that Kubernetes defines to hold strings only. */
-const STRING_PARENTS: ReadonlySet<Step | undefined> = new Set([
-  "annotations",
-  "args",
-  "command",
-  "data",
-  "labels",
-  "matchLabels",
-  "metadata",
-  "nodeSelector",
-  "selector",
-  "stringData",
-]);
 
 /** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
 export function substitute(object: JsonObject, variables: Variables): Substitution {
   const faults: Substitution["faults"][number][] = [];
+  const alterations: Alteration[] = [];
   const found = { isChanged: false, usesSecret: false };
-  function lookup(name: string): string | undefined {
+  function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
     found.usesSecret ||= variables.secretNames.includes(name);
+    if (variables.multilineNames?.includes(name)) alterations.push({ cause: "line-break", path });
     if (Object.hasOwn(variables.values, name)) return variables.values[name];
-    return variables.isIncomplete === true ? name.toLowerCase().replaceAll("_", "") : undefined;
+    if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
+    if (isScript(template, path)) alterations.push({ cause: "script", path });
+    return undefined;
   }
   function fill(template: string, path: readonly Step[]): string {
     if (!template.includes("$")) return template;
-    const expansion = expand(template, lookup);
+    const expansion = expand(template, (name) => lookup(name, template, path));
     for (const fault of expansion.faults) faults.push({ ...fault, path });
+    if (losesDollar(template, object["kind"] === "Secret")) {
+      alterations.push({ cause: "dollar", path });
+    }
     found.isChanged ||= expansion.text !== template;
     return expansion.text;
   }
@@ -70,16 +73,21 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     );
   }
   function visit(value: Json, path: readonly Step[]): Json {
-    if (isJsonList(value)) return value.map((item, index) => visit(item, [...path, index]));
+    if (isJsonList(value)) {
+      return value.map((item, index) => visit(item, [...path, index]));
+    }
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
     const text = fill(value, path);
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
-    return text === value || /^[^\w$]|\n/.test(value) ? text : retype(text, path);
+    if (text === value || /^[^\w$]|\n/.test(value)) return text;
+    const typed = retype(text, isStringField(object, path));
+    if (changesSpelling(text, typed, path)) alterations.push({ cause: "retyped", path });
+    return typed;
   }
   const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
   const value = isDisabled ? object : visitObject(object, []);
-  return { value, ...found, faults };
+  return { value, ...found, faults, warnings: describeAlterations(alterations) };
 }
 
 /** The paths in a result of `substitute` that differ from what was written. */
@@ -96,10 +104,9 @@ export function findSubstituted(
 }
 
 /** Flux substitutes in YAML text, so a result may be a number, a boolean, a list or a quoted string. */
-function retype(text: string, path: readonly Step[]): Json {
-  const isStringField = STRING_PARENTS.has(path.at(-2)) || path.at(-3) === "env";
+function retype(text: string, isString: boolean): Json {
   if (/^(["']).*\1$/.test(text)) return readYaml(text);
-  if (isStringField) return text;
+  if (isString) return text;
   if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
   const scalar = parseScalar(text);
   if (scalar.kind === "null") return null;

@@ -8,7 +8,7 @@ import { CIPHERTEXT } from "./ciphertext.ts";
 import { plainFolder } from "./source-tree.ts";
 import { decodeText } from "./text-encoding.ts";
 
-export const LFS_POINTER = "version https://git-lfs";
+const LFS_POINTER = "version https://git-lfs";
 
 /** Documentation, programs, media and key stores. They may quote a manifest, but no GitOps tool deploys them. */
 const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
@@ -25,6 +25,16 @@ const INERT_NAME =
 /** Languages that compute manifests: their text need not contain any key of an object. */
 const GENERATOR = /\.(?:jsonnet|libsonnet|cue|dhall|pkl|ncl|k|star)$/i;
 const ARMORED = /^-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)|^\$ANSIBLE_VAULT;/;
+
+/** The error for a file whose text starts like a Git LFS pointer. */
+export function findLfsPointer(path: string, text: string): Problem | undefined {
+  if (!text.startsWith(LFS_POINTER)) return undefined;
+  return {
+    where: `${path}:1:1`,
+    what: "the file is a Git LFS pointer, which is not supported",
+    expected: "the file itself in Git",
+  };
+}
 
 /** Whether the name alone shows that a file defines no objects. */
 export function isInert(path: string): boolean {
@@ -64,7 +74,7 @@ export function findNamedFileProblems(
   leftOut: readonly LeftOut[],
 ): readonly Problem[] {
   return leftOut.flatMap(({ where, fault }) =>
-    fault !== null && `${where}:`.startsWith(`${plainFolder(path)}:`)
+    fault !== null && [":", " ("].some((end) => (where + end).startsWith(plainFolder(path) + end))
       ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
       : [],
   );

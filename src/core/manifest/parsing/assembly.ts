@@ -26,7 +26,7 @@ import {
 } from "../manifest.ts";
 
 /** Objects in one revision. */
-const OBJECTS_MAX = 100_000;
+export const OBJECTS_MAX = 100_000;
 const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
 
 export interface AssembleOptions {
@@ -69,7 +69,7 @@ export function assembleManifests(
   options: AssembleOptions,
 ): Assembly {
   if (written.length > OBJECTS_MAX) {
-    return { ok: false, problems: [tooMany(written.length)], rest: [] };
+    return { ok: false, problems: [tooManyObjects(".")], rest: [] };
   }
   const definedScopes = findDefinedScopes(written);
   const scopeOf = scopeWithin(definedScopes, options.scopeOf);
@@ -122,8 +122,9 @@ function withNamespace(
   if (scopeOf(id) === "cluster") {
     const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
     if (id.namespace === "") return { manifest, lints: [] };
-    const what = `${objectKey(manifest.id)} is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
-    return { manifest, lints: [{ where: placeText(written.place), what }] };
+    const topic = `is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
+    const what = `${objectKey(manifest.id)} ${topic}`;
+    return { manifest, lints: [{ where: placeText(written.place), what, topic }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
   return {
@@ -194,10 +195,11 @@ function ownFault(id: ObjectId): { readonly what: string; readonly expected: str
   };
 }
 
-function tooMany(count: number): Problem {
+/** Reading stops at the limit, so the total is unknown. */
+export function tooManyObjects(where: string): Problem {
   return {
-    where: ".",
-    what: `the revision has ${String(count)} objects`,
+    where,
+    what: `the revision has more than ${String(OBJECTS_MAX)} objects`,
     expected: `at most ${String(OBJECTS_MAX)} objects in a stack`,
   };
 }

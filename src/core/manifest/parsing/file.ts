@@ -1,11 +1,12 @@
 import type { Problem } from "../../base/problem.ts";
 import type { Variables } from "../../inputs/variables/substitution.ts";
-import { isJsonList } from "../../object/json.ts";
-import { explainUnreadDocument, isWholeObject, LFS_POINTER } from "../files/unread-input.ts";
+import { isJsonList, type Json } from "../../object/json.ts";
+import { explainUnreadDocument, findLfsPointer, isWholeObject } from "../files/unread-input.ts";
 import type { LeftOut, Lint, ParsedFile, SourceFile } from "../manifest.ts";
 import { parseManifestYaml } from "../yaml/common-subset.ts";
 import type { TextPlace, YamlDocument, YamlProblem } from "../yaml/document.ts";
-import { isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
+import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
+import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
 /** Length of a text without any key of an object that is read all the same, to tell slips and why it does not parse. */
 const STRANGER_LENGTH_MAX = 256 * 1024;
@@ -34,33 +35,38 @@ export function* parseFileInSteps(
   file: SourceFile,
   variables?: Variables,
 ): Generator<void, ParsedFile> {
-  const unreadable = wholeFileProblem(file);
+  const unreadable = findLfsPointer(file.path, file.text);
   if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
   const { path, text } = file;
   const isMentioned = mentionsObject(text);
   const forbidden = findForbidden(text);
-  if (forbidden !== undefined) return refuse(forbidden, path, isMentioned);
+  if (forbidden !== undefined) return refuse(forbidden, file, isMentioned);
   const isTried = isMentioned || text.length <= STRANGER_LENGTH_MAX;
   if (!isTried) return leaveOut({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return joinReadings(yield* readDocuments(file, isMentioned, variables), path);
+  return yield* readDocuments(file, isMentioned, variables);
 }
 
-/** Ends with the first document that is broken where no object can be meant, or when there are problems enough. */
+/** Ends with the first document that is broken where no object can be meant, or at the limit of problems or objects. */
 function* readDocuments(
   file: SourceFile,
   isMentioned: boolean,
   variables: Variables | undefined,
-): Generator<void, readonly DocumentReading[]> {
+): Generator<void, ParsedFile> {
   const readings: DocumentReading[] = [];
   let count = 0;
+  let objects = 0;
   for (const document of parseManifestYaml(file.text)) {
     const reading = readDocument(document, file, isMentioned, variables);
     readings.push(reading);
     count += reading.problems.length;
+    objects += reading.manifests.length;
+    if (objects > OBJECTS_MAX) {
+      return { ok: false, problems: [tooManyObjects(file.path)], rest: [] };
+    }
     if (count > PROBLEMS_MAX || (document.isBroken && !isMentioned)) break;
     yield;
   }
-  return readings;
+  return joinReadings(readings, file.path);
 }
 
 function joinReadings(readings: readonly DocumentReading[], path: string): ParsedFile {
@@ -83,8 +89,8 @@ function leaveOut(file: LeftOut): ParsedFile {
 }
 
 /** A fault of the whole text is a problem only where an object may be meant. */
-function refuse(fault: YamlProblem, path: string, isMentioned: boolean): ParsedFile {
-  const problem = problemOf(fault, path);
+function refuse(fault: YamlProblem, file: SourceFile, isMentioned: boolean): ParsedFile {
+  const problem = problemOf(fault, file, null);
   if (!isMentioned) return leaveOut({ where: problem.where, fault: problem.what });
   return { ok: false, problems: [problem], rest: [] };
 }
@@ -97,16 +103,6 @@ interface DocumentReading extends ParsedObjects {
 }
 
 const STRAY: DocumentReading = { manifests: [], lints: [], problems: [], isStray: true };
-
-/** What makes a file unreadable before anything in it is looked at. */
-function wholeFileProblem({ path, text }: SourceFile): Problem | undefined {
-  if (!text.startsWith(LFS_POINTER)) return undefined;
-  return {
-    where: `${path}:1:1`,
-    what: "the file is a Git LFS pointer, which is not supported",
-    expected: "the file itself in Git",
-  };
-}
 
 function findForbidden(text: string): YamlProblem | undefined {
   const found = FORBIDDEN.exec(text);
@@ -132,13 +128,21 @@ function readDocument(
   }
   const { value } = document;
   if (!isObjectLike(value)) return readStray(document, file);
-  const objects = parseObject(value, { file: file.path, placeOf: document.placeOf, variables });
+  const objects = parseObject(value, {
+    file: file.path,
+    isBuilt: file.isBuilt,
+    placeOf: document.placeOf,
+    variables,
+  });
+  const pasted = document.problems.filter(({ isPasted }) => isPasted === true);
+  const causes =
+    objects.problems.length > 0 ? pasted.map((each) => problemOf(each, file, value)) : [];
   return {
     ...objects,
     lints: [...documentLints(document, file), ...objects.lints],
     // What could not be taken is null in the value: more problems might follow from that alone.
     manifests: problems.length === 0 ? objects.manifests : [],
-    problems: [...problems, ...objects.problems],
+    problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
     isStray: false,
   };
 }
@@ -153,22 +157,26 @@ function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): 
 function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
   return document.problems
     .filter((each) => !isWarning(each, file))
-    .map((each) => problemOf(each, file.path));
+    .map((each) => problemOf(each, file, document.value));
 }
 
-function problemOf({ what, expected, ...place }: YamlProblem, path: string): Problem {
-  return { where: whereOf(path, place), what, expected };
+function problemOf(
+  { what, expected, ...place }: YamlProblem,
+  file: SourceFile,
+  value: Json,
+): Problem {
+  return { where: whereOf(file, place, value), what, expected };
 }
 
 function documentLints(document: YamlDocument, file: SourceFile): readonly Lint[] {
   return document.problems
     .filter((each) => isWarning(each, file))
-    .map((each) => ({ where: whereOf(file.path, each), what: each.what }));
+    .map((each) => ({ where: whereOf(file, each, document.value), what: each.what }));
 }
 
-function readStray({ value, placeOf }: YamlDocument, { path }: SourceFile): DocumentReading {
+function readStray({ value, placeOf }: YamlDocument, file: SourceFile): DocumentReading {
   if (value === null) return STRAY;
-  const where = whereOf(path, placeOf([]));
+  const where = whereOf(file, placeOf([]), null);
   if (isJsonList(value) && value.some(isWholeObject)) {
     const what = "the objects are in a bare list, which kubectl does not accept";
     const expected =
@@ -193,6 +201,8 @@ function placeIn(text: string, offset: number): TextPlace {
   return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
 }
 
-function whereOf(path: string, { line, column }: TextPlace): string {
-  return `${path}:${String(line)}:${String(column)}`;
+/** Errors in YAML itself name no field, so in a program's output they keep their line. */
+function whereOf({ path, isBuilt }: SourceFile, { line, column }: TextPlace, value: Json): string {
+  if (isBuilt !== true) return `${path}:${line}:${column}`;
+  return `${path} (${isObjectLike(value) ? `${describeObject(value)}, ` : ""}rendered line ${line})`;
 }

@@ -91,10 +91,9 @@ export function stripManifest(body: JsonObject): StrippedManifest {
   const marks = findMarks(body);
   const bare = withoutMarks(fields.reduce(without, body), marks);
   const lints = [
-    ...fields.map((path) => ({
-      path,
-      what: `${pathText(path)} is set by the server and is ignored`,
-    })),
+    ...fields
+      .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
+      .map((path) => ({ path, what: `${pathText(path)} is set by the server and is ignored` })),
     ...marks.map(({ field, key, why }) => ({
       path: [...field, key],
       what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
@@ -106,6 +105,12 @@ export function stripManifest(body: JsonObject): StrippedManifest {
   }
   const secret = withMergedStringData(bare);
   return { ...secret, lints: [...lints, ...secret.lints] };
+}
+
+/** What generators written in Go print for an unset field: `creationTimestamp: null`, `status: {loadBalancer: {}}`. */
+function isZeroValue(value: Json): boolean {
+  if (typeof value === "object") return value === null || Object.values(value).every(isZeroValue);
+  return value === "" || value === 0 || value === false || value === "null";
 }
 
 /** A copy without the member at `path`, which exists. */

@@ -1,6 +1,6 @@
 import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
-import { pathText, quoted } from "../../base/text.ts";
+import { pathText, quoted, truncate, visibleText } from "../../base/text.ts";
 import {
   findSubstituted,
   substitute,
@@ -19,8 +19,9 @@ import { idOf } from "../../object/live-object.ts";
 import { groupOf } from "../../object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
 import { eventsOf, findExclusion } from "../hook-annotations.ts";
-import { type Lint, placeText, type WrittenManifest } from "../manifest.ts";
+import { type Lint, type ManifestPlace, placeText, type WrittenManifest } from "../manifest.ts";
 import type { TextPlace } from "../yaml/document.ts";
+import { describeCharacter } from "../yaml/pasted-text.ts";
 import { type PathProblem, stripManifest } from "./normalization.ts";
 
 /** The objects of one document, and all that is to say about them. */
@@ -33,6 +34,9 @@ export interface ParsedObjects {
 /** Where a value came from. */
 interface ValueSource {
   readonly file: string;
+  readonly isBuilt?: boolean | undefined;
+  /** The object's label, in a program's output. */
+  readonly object?: string;
   readonly variables?: Variables | undefined;
   readonly placeOf: (steps: readonly Step[]) => TextPlace;
 }
@@ -57,8 +61,9 @@ function saysWhichObject(value: JsonObject): boolean {
 }
 
 /** Reads one object, or the items of a `List`. What is broken is left out of `manifests`. */
-export function parseObject(written: JsonObject, source: ValueSource): ParsedObjects {
+export function parseObject(written: JsonObject, parent: ValueSource): ParsedObjects {
   const { value, misspelt } = mendKeys(written);
+  const source = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
   if (misspelt.size === 0) return parseMended(value, source);
   const parsed = parseMended(value, {
     ...source,
@@ -70,6 +75,18 @@ export function parseObject(written: JsonObject, source: ValueSource): ParsedObj
     expected: `did you mean "${right}"?`,
   }));
   return { ...parsed, problems: [...problems, ...parsed.problems] };
+}
+
+const LABEL_LENGTH_MAX = 400;
+
+/** `Kind/namespace/name` as written, without the parts that are missing. */
+export function describeObject(value: Json): string {
+  const parts = [
+    textAt(value, "kind") ?? "object",
+    textAt(value, "metadata", "namespace"),
+    textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName"),
+  ];
+  return visibleText(truncate(parts.filter(Boolean).join("/"), LABEL_LENGTH_MAX));
 }
 
 /** The steps as they stand in the text. */
@@ -119,7 +136,7 @@ function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjec
   if (source.variables === undefined || findExclusion(written) !== undefined) {
     return parseSingle(written, source);
   }
-  const { value, faults, isChanged, usesSecret } = substitute(written, source.variables);
+  const { value, faults, warnings, isChanged, usesSecret } = substitute(written, source.variables);
   const problems = faults.map(({ path, ...fault }) => ({ where: whereOf(source, path), ...fault }));
   if (problems.length > 0) return { ...NOTHING, problems };
   const parsed = parseSingle(value, source);
@@ -129,13 +146,20 @@ function parseSubstituted(written: JsonObject, source: ValueSource): ParsedObjec
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
   };
-  return { ...parsed, manifests: parsed.manifests.map((each) => ({ ...each, rendering })) };
+  const lints = warnings.map(({ path, what }) => ({ where: whereOf(source, path), what }));
+  return {
+    ...parsed,
+    manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
+    lints: [...parsed.lints, ...lints],
+  };
 }
 
 function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
   const exclusion = findExclusion(value);
   if (exclusion !== undefined) {
-    return { ...NOTHING, lints: [{ where: whereOf(source, []), what: exclusion }] };
+    // A test Pod's random name would change the stored status on every render.
+    const where = source.isBuilt === true ? source.file : whereOf(source, []);
+    return { ...NOTHING, lints: [{ where, what: exclusion }] };
   }
   if (isLocal(value)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";
@@ -155,9 +179,8 @@ function parseSingle(value: JsonObject, source: ValueSource): ParsedObjects {
   const apiVersion = textAt(value, "apiVersion") ?? "";
   const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
   const id = { ...idOf(value), name };
-  const place = { file: source.file, ...source.placeOf([]) };
   return {
-    manifests: [{ id, apiVersion, body: stripped.body, place }],
+    manifests: [{ id, apiVersion, body: stripped.body, place: placeOf(source, []) }],
     lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(source, path), what })),
     problems: [],
   };
@@ -175,7 +198,13 @@ function refuseList(source: ValueSource, path: readonly Step[], what: string): P
 }
 
 function whereOf(source: ValueSource, path: readonly Step[]): string {
-  return placeText({ file: source.file, ...source.placeOf(path) });
+  return placeText(placeOf(source, path));
+}
+
+function placeOf(source: ValueSource, path: readonly Step[]): ManifestPlace {
+  const { file, object } = source;
+  if (object === undefined) return { file, ...source.placeOf(path) };
+  return { file, ...source.placeOf([]), object };
 }
 
 /** The keys that say which object a manifest is. */
@@ -246,7 +275,7 @@ const FIELDS: readonly Field[] = [
     path: ["metadata", "name"],
     isRequired: true,
     isWellFormed: isPathSegment,
-    form: "a name without `/`, `%` and control characters",
+    form: "a name such as `web-settings`",
   },
   {
     path: ["metadata", "namespace"],
@@ -300,14 +329,21 @@ function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
     ];
   }
   if (typeof value === "string" && field.isWellFormed(value)) return [];
-  return [{ path, what: `${pathText(path)} ${faultOf(value)}`, expected: form }];
+  return [{ path, what: `${pathText(path)} ${faultOf(value, field)}`, expected: form }];
 }
 
-function faultOf(value: Json): string {
+function faultOf(value: Json, field: Field): string {
   if (typeof value !== "string") return "is not a string: put it in quotes";
-  return value === "" ? "is empty" : `is invalid: ${quoted(value)}`;
+  if (value === "") return "is empty";
+  const [character] = FORBIDDEN_IN_NAME.exec(value) ?? [];
+  const isVersionSlash = field.path[0] === "apiVersion" && character === "/";
+  const cause =
+    character === undefined || isVersionSlash ? "" : ` contains ${describeCharacter(character)}`;
+  return `is invalid: ${quoted(value)}${cause}`;
 }
+
+const FORBIDDEN_IN_NAME = /[/%\s\p{Cc}\p{Cf}\p{Cs}]/u;
 
 function isPathSegment(text: string): boolean {
-  return text !== "" && text !== "." && text !== ".." && !/[/%\s\p{Cc}\p{Cf}\p{Cs}]/u.test(text);
+  return text !== "" && text !== "." && text !== ".." && !FORBIDDEN_IN_NAME.test(text);
 }

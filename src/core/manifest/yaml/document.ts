@@ -15,6 +15,8 @@ export interface YamlFault {
   readonly repeatedKey?: string;
   /** The value is unambiguous all the same, so a warning is enough. */
   readonly isHarmless?: boolean;
+  /** A pasted character, which is the likely cause if the object turns out to be invalid. */
+  readonly isPasted?: boolean;
 }
 
 export type YamlProblem = YamlFault & TextPlace;

@@ -13,6 +13,7 @@ import type { Step } from "../../object/json.ts";
 import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
 import { locateNode, type TextPlace, type YamlDocument, type YamlProblem } from "./document.ts";
+import { explainPastedLine, findOddSpaces } from "./pasted-text.ts";
 
 /** Levels of maps and lists in each other. */
 const DEPTH_MAX = 256;
@@ -129,10 +130,12 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
   const errors = document.errors.filter((error) => !isTolerated(error));
   const [first, ...rest] = syntaxProblems(errors, lines);
   if (first !== undefined) {
-    const what = explainPastedLine(
-      reading.text.slice(lines.lineStarts[first.line - 1], lines.lineStarts[first.line]),
-    );
-    if (what !== undefined) return brokenDocument({ ...first, what });
+    // The parser may notice a bad line only at its end, and blame the key before it.
+    for (const line of [first.line, first.line + 1]) {
+      const offset = lines.lineStarts[line - 1] ?? reading.text.length;
+      const pasted = explainPastedLine(reading.text.slice(offset, lines.lineStarts[line]));
+      if (pasted !== undefined) return brokenDocument({ line, column: 1, ...pasted });
+    }
     const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
     if (opening === undefined) return brokenDocument(first, ...rest);
     const { line } = placeOf(lines, opening);
@@ -145,7 +148,9 @@ function readDocument(document: Document.Parsed, reading: Reading): YamlDocument
   return {
     value,
     isBroken: false,
-    problems: problems.map(({ offset, ...problem }) => ({ ...placeOf(lines, offset), ...problem })),
+    problems: [...problems, ...findOddSpaces(reading.text, document)].map(
+      ({ offset, ...problem }) => ({ ...placeOf(lines, offset), ...problem }),
+    ),
     placeOf: (steps: readonly Step[]) =>
       steps.length === 0 ? start : placeOf(lines, locateNode(document.contents, steps)),
   };
@@ -276,17 +281,4 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
 /** What a syntax error of the YAML package is about, in words of ours. */
 function syntaxText(code: string): string {
   return `not valid YAML: ${TEXTS.get(code) ?? "syntax error"}`;
-}
-
-/** What text copied from a web page or chat often brings along. The parser's own error does not name these. */
-const PASTED: readonly (readonly [RegExp, string])[] = [
-  [/^```/, "a Markdown code fence"],
-  [/^\s*\/\//, "a // comment"],
-  [/(?:^ *|[:-])\u00A0/, "a non-breaking space"],
-];
-
-/** A plainer cause of a syntax error on this line, if there is one. */
-function explainPastedLine(line: string): string | undefined {
-  const cause = PASTED.find(([pattern]) => pattern.test(line))?.[1];
-  return cause === undefined ? undefined : `not valid YAML: ${cause}`;
 }

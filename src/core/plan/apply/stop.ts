@@ -1,5 +1,6 @@
 import type { Problem } from "../../base/problem.ts";
 import { findUnfilledVariables } from "../../inputs/variables/substitution.ts";
+import { fileAndLine } from "../../manifest/manifest.ts";
 import { describeProblem } from "../../messages/errors.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../object/json.ts";
 import { isTerminating } from "../../object/live-object.ts";
@@ -56,7 +57,7 @@ function findUnfilled({
   if (names.length === 0) return undefined;
   return [
     {
-      where: `${manifest.place.file}:${manifest.place.line}`,
+      where: fileAndLine(manifest.place),
       what: `${key} is not taken over: Flux filled in ${names.join(", ")}, and this stack does not`,
       expected: "the variables in the stack's substitute.vars or substitute.from",
     },

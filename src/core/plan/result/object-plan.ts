@@ -1,7 +1,7 @@
 import { findUnadoptable } from "../../adopt/eligibility.ts";
 import type { ObjectAction } from "../../documents/status-document.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
-import type { Manifest } from "../../manifest/manifest.ts";
+import { fileAndLine, type Manifest } from "../../manifest/manifest.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { isTerminating, uidOf } from "../../object/live-object.ts";
 import { readManagerEntries } from "../../ownership/fields/manager-entry.ts";
@@ -206,8 +206,7 @@ export function markUnadoptable(
   if (planned.action === "ignored") return planned;
   const reason = findUnadoptable(planned.drift, { manifest, includesRights });
   if (reason === undefined || reason === "ownership") return planned;
-  const { file, line } = manifest.place;
-  return { ...planned, unadoptable: { reason, where: `${file}:${line}` } };
+  return { ...planned, unadoptable: { reason, where: fileAndLine(manifest.place) } };
 }
 
 /** The change that an object is about to get or waits for. A running agent needs it only while the change is held. */

@@ -5,6 +5,7 @@ import {
   substitute,
 } from "../../../../src/core/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../src/core/manifest/parsing/file.ts";
+import { type Json, type JsonObject, valueAt } from "../../../../src/core/object/json.ts";
 
 const VARIABLES = {
   values: {
@@ -42,6 +43,7 @@ test.each([
     isChanged: true,
     usesSecret: false,
     faults: [],
+    warnings: [],
   });
 });
 
@@ -60,9 +62,87 @@ test.each([
   ).toContain(message);
 });
 
-test("a number stays a string where Kubernetes takes only strings", () => {
-  const { value } = substitute({ data: { "k${N}": "${N}" }, env: [{ value: "${N}" }] }, VARIABLES);
-  expect(value).toEqual({ data: { k3: "3" }, env: [{ value: "3" }] });
+function objectWith(type: string, path: string, value: Json): JsonObject {
+  const [apiVersion = "", kind = ""] = type.split(" ");
+  const [first = "", ...rest] = path.split(".");
+  const member = rest.reduceRight<Json>(
+    (inner, key) => (key === "0" ? [inner] : { [key]: inner }),
+    value,
+  );
+  return { apiVersion, kind, [first]: member };
+}
+
+test.each([
+  ["v1 ConfigMap", "data.port", "3"],
+  ["v1 Secret", "stringData.port", "3"],
+  ["v1 ConfigMap", "metadata.name", "3"],
+  ["v1 ConfigMap", "metadata.labels.values", "3"],
+  ["v1 Service", "spec.selector.shard", "3"],
+  ["v1 Pod", "spec.nodeSelector.zone", "3"],
+  ["v1 Pod", "spec.containers.0.args.0", "3"],
+  ["apps/v1 Deployment", "spec.selector.matchLabels.shard", "3"],
+  ["argoproj.io/v1alpha1 Rollout", "spec.template.spec.containers.0.env.0.value", "3"],
+  ["external-secrets.io/v1 ExternalSecret", "spec.target.template.data.port", "3"],
+  ["keda.sh/v1alpha1 ScaledObject", "spec.triggers.0.metadata.threshold", "3"],
+  ["example.org/v1 ConfigMap", "data.port", 3],
+  ["example.org/v1 Search", "spec.data.replicas", 3],
+  ["example.org/v1 Search", "spec.metadata.replicas", 3],
+  ["example.org/v1 Search", "spec.env.debug.level", 3],
+  ["example.org/v1 Search", "spec.args.workers", 3],
+  ["example.org/v1 Search", "spec.cache.selector.size", 3],
+  ["example.org/v1 Release", "spec.values.labels.max", 3],
+  ["example.org/v1 Release", "spec.values.nodeSelector.max", 3],
+  ["argoproj.io/v1alpha1 Application", "spec.source.helm.valuesObject.annotations.max", 3],
+])("in %s, %s becomes %j", (type, path, expected) => {
+  expect(substitute(objectWith(type, path, "${N}"), VARIABLES).value).toEqual(
+    objectWith(type, path, expected),
+  );
+});
+
+test("a variable can fill a whole map of strings", () => {
+  const written = { metadata: { labels: "${MAP}" }, spec: { selector: { matchLabels: "${MAP}" } } };
+  const { value } = substitute(written, { values: { MAP: "{a: b}" }, secretNames: [] });
+  expect(value).toEqual({
+    metadata: { labels: { a: "b" } },
+    spec: { selector: { matchLabels: { a: "b" } } },
+  });
+});
+
+test("a ConfigMap inside chart values keeps its strings", () => {
+  const extra = objectWith("v1 ConfigMap", "data.port", "${N}");
+  const { value } = substitute({ spec: { values: { extra: [extra] } } }, VARIABLES);
+  expect(valueAt(value, "spec", "values", "extra", 0, "data", "port")).toBe("3");
+});
+
+test.each([
+  ["v1 Secret", "stringData.password", "ex$$ample", 'turns "$$" into "$"'],
+  ["v1 Secret", "stringData.password", "ex$${ample}", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.hash", "$$2y$$05$$ample", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.text", "ex$$$${ample}", 'turns "$$" into "$"'],
+  ["v1 ConfigMap", "data.start", "#!/bin/sh\necho ${PORT:-ample}", "shell variable"],
+  ["v1 ConfigMap", "data.certificate", "${PEM}", "line breaks"],
+  ["example.org/v1 Release", "spec.values.tag", "${VERSION}", "number or boolean"],
+  ["example.org/v1 Release", "spec.values.country", "${UNSET:=no}", "number or boolean"],
+  ["v1 ConfigMap", "data.text", "echo $${HOME} $${A:-$${B}} $HOME", undefined],
+  ["v1 Secret", "stringData.script", "cd $${HOME}\nls", undefined],
+  ["v1 ConfigMap", "data.version", "${VERSION}", undefined],
+  ["v1 ConfigMap", "data.settings", "a: 1\nb: ${UNSET:=2}", undefined],
+  ["v1 Pod", "spec.volumes.0.secret.defaultMode", "${UNSET:=0440}", undefined],
+])("the warning for %s, %s: %j is %s", (...[type, path, template, cause]) => {
+  const variables = {
+    values: { VERSION: "1.10", PEM: "ample" },
+    secretNames: [],
+    multilineNames: ["PEM"],
+  };
+  const texts = substitute(objectWith(type, path, template), variables).warnings.map(
+    ({ what }) => what,
+  );
+  expect(texts).toEqual(
+    [cause]
+      .filter((each) => each !== undefined)
+      .map((each): unknown => expect.stringContaining(each)),
+  );
+  expect(texts.filter((text) => !text.includes(path) || text.includes("ample"))).toEqual([]);
 });
 
 test.each(["labels", "annotations"])("Flux's opt-out counts in %s", (field) => {

@@ -206,7 +206,7 @@ describe("assembleManifests, problems", () => {
       problems: [
         {
           where: ".",
-          what: "the revision has 100001 objects",
+          what: "the revision has more than 100000 objects",
           expected: "at most 100000 objects in a stack",
         },
       ],

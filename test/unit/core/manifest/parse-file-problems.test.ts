@@ -52,12 +52,12 @@ describe("parseFile, problems", () => {
     [
       "a name with a slash",
       "apiVersion: v1\nkind: A\nmetadata: {name: a/b}\n",
-      ['f.yaml:3:12 metadata.name is invalid: "a/b"'],
+      ['f.yaml:3:12 metadata.name is invalid: "a/b" contains "/"'],
     ],
     [
       "a name with a control character",
       'apiVersion: v1\nkind: A\nmetadata: {name: "a\\e"}\n',
-      ['f.yaml:3:12 metadata.name is invalid: "a\\u001b"'],
+      ['f.yaml:3:12 metadata.name is invalid: "a\\u001b" contains an invisible character (U+001B)'],
     ],
     [
       "a name of two dots",
@@ -72,7 +72,7 @@ describe("parseFile, problems", () => {
     [
       "a wrong namespace",
       `${CONFIG_MAP}  namespace: a/b\n`,
-      ['f.yaml:5:3 metadata.namespace is invalid: "a/b"'],
+      ['f.yaml:5:3 metadata.namespace is invalid: "a/b" contains "/"'],
     ],
     [
       "a wrong apiVersion",
@@ -82,7 +82,7 @@ describe("parseFile, problems", () => {
     [
       "a wrong kind",
       "apiVersion: v1\nkind: A/B\nmetadata: {name: a}\n",
-      ['f.yaml:2:1 kind is invalid: "A/B"'],
+      ['f.yaml:2:1 kind is invalid: "A/B" contains "/"'],
     ],
     [
       "a duplicate key",

@@ -155,7 +155,7 @@ describe("parseFile leaves out what is no Kubernetes object, and says so", () =>
 
 describe("parseFile strips", () => {
   test("each with its place", () => {
-    const text = `${CONFIG_MAP}  creationTimestamp: null\n  uid: x\nstatus: {}\n`;
+    const text = `${CONFIG_MAP}  creationTimestamp: t\n  uid: x\nstatus: {a: 1}\n`;
     expect(brief(text)).toEqual([
       "ConfigMap/a at 1:1",
       "lint f.yaml:7:1 status is set by the server and is ignored",

@@ -17,15 +17,23 @@ describe("stripManifest", () => {
     ["nothing to strip", { metadata: { name: "a" } }, '{"metadata":{"name":"a"}}'],
     ["status", { status: { a: 1 } }, "{} | status: status is set by the server and is ignored"],
     [
+      "empty values that generators write, without a warning",
+      {
+        metadata: { name: "a", creationTimestamp: null },
+        status: { acceptedNames: { kind: "" }, conditions: [], numberReady: 0 },
+      },
+      '{"metadata":{"name":"a"}}',
+    ],
+    [
       "all of the server's metadata",
       {
         metadata: {
           name: "a",
-          creationTimestamp: null,
+          creationTimestamp: "2024-01-01T00:00:00Z",
           resourceVersion: "1",
           uid: "u",
           generation: 1,
-          managedFields: [],
+          managedFields: [{ manager: "kubectl" }],
           selfLink: "/",
         },
       },
