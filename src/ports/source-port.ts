@@ -21,6 +21,8 @@ export interface SourcePort {
   readTree(commit: string): Promise<readonly TreeEntry[]>;
   /** All entries of the commit's tree, also those outside the stack's path. An entry's `oid` is a hash of its content. */
   readRepositoryTree(commit: string): Promise<readonly TreeEntry[]>;
+  /** The regular file at a path from the repository's root, if there is one. It lists no folder but those on the way. */
+  findFile(commit: string, path: string): Promise<TreeEntry | undefined>;
   /** A blob's exact bytes; throws `too-large` over 128 MiB. For a symlink: its target. */
   readBytes(blob: string): Promise<Uint8Array>;
   /** A blob as UTF-8 text, for editing; throws `too-large` over 4 MiB. For a symlink: its target. */

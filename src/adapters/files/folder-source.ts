@@ -50,6 +50,12 @@ export class FolderSource implements SourcePort {
     return await this.#list(".", new Map());
   }
 
+  async findFile(_commit: string, path: string): Promise<TreeEntry | undefined> {
+    if (!existsSync(join(this.#root, path))) return undefined;
+    const entries = await this.#list(path, new Map());
+    return entries.find((entry) => entry.path === path && entry.kind === "file");
+  }
+
   async readBytes(blob: string): Promise<Uint8Array> {
     const entry = this.#entries.get(blob);
     if (entry === undefined) {
@@ -196,6 +202,7 @@ export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePor
     findTip: async () => folder.findTip(),
     readTree: async (id) => sideOf(id).readTree(id),
     readRepositoryTree: async (id) => sideOf(id).readRepositoryTree(id),
+    findFile: async (id, path) => sideOf(id).findFile(id, path),
     readBytes: async (blob) => sideOf(blob).readBytes(blob),
     readText: async (blob) => sideOf(blob).readText(blob),
     readCommit: async (id) => sideOf(id).readCommit(id),
@@ -230,6 +237,7 @@ export function openSnapshot(root: string, path: string): SourcePort {
     findTip,
     readTree: async (commit) => (await folderAt(commit)).readTree(),
     readRepositoryTree: async (commit) => (await folderAt(commit)).readRepositoryTree(),
+    findFile: async (commit, file) => (await folderAt(commit)).findFile(commit, file),
     readCommit: async (commit) => (await folderAt(commit)).readCommit(),
     readBytes: async (blob) => folder.readBytes(blob),
     readText: async (blob) => folder.readText(blob),

@@ -15,7 +15,13 @@ export class SourcePool {
   open(config: SourceConfig, surroundings: SourceSurroundings): SourcePort {
     // Every other setting is in the key, so that a stack never reads with the access of another.
     const key = JSON.stringify([
-      { ...config, path: undefined, allowHosts: undefined, credentials: undefined },
+      {
+        ...config,
+        path: undefined,
+        conventions: undefined,
+        allowHosts: undefined,
+        credentials: undefined,
+      },
       { ...surroundings, workDir: undefined, clock: undefined },
     ]);
     const shared =
@@ -69,6 +75,7 @@ class SharedRepository {
       findTip: async () => this.#findTip(),
       readTree: async (commit) => repository.readTree(commit, path),
       readRepositoryTree: async (commit) => repository.readRepositoryTree(commit),
+      findFile: async (commit, file) => repository.findFile(commit, file),
       readBytes: async (blob) => repository.readBytes(blob),
       readText: async (blob) => repository.readText(blob),
       readCommit: async (commit) => repository.readCommit(commit),

@@ -46,6 +46,10 @@ export async function mergeSource(
       if (own.length > 0) return own;
       throw new SourceError("not-found", `the stack's path ${path} would not exist`);
     },
+    findFile: async (commit, file) =>
+      commit === head
+        ? entries.find((each) => each.path === file && each.kind === "file")
+        : source.findFile(commit, file),
     readText,
     readBytes: async (blob) =>
       blob.startsWith(MERGED) ? Buffer.from(await readText(blob)) : source.readBytes(blob),

@@ -1,10 +1,17 @@
 import type { Problem } from "../../core/base/problem.ts";
 import type { Variables } from "../../core/inputs/variables/substitution.ts";
-import type { Selection } from "../../core/manifest/files/selection.ts";
+import { SKIP_MARKER } from "../../core/manifest/files/argocd-files.ts";
+import {
+  type Conventions,
+  type Exclusion,
+  warnOfExclusion,
+} from "../../core/manifest/files/conventions.ts";
+import { describeFluxRule } from "../../core/manifest/files/flux-exclusions.ts";
 import { findNamedFileProblems } from "../../core/manifest/files/unread-input.ts";
 import type { LeftOut, Lint, ParsedFile, WrittenManifest } from "../../core/manifest/manifest.ts";
+import { OBJECTS_MAX } from "../../core/manifest/parsing/assembly.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { selectSource } from "./files.ts";
+import { type SourceSelection, selectSource } from "./files.ts";
 import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
@@ -13,6 +20,7 @@ export interface ContentOptions extends RenderOptions {
   /** The stack's folder; `.` for the repository's root. */
   readonly path: string;
   readonly reportsPath: string;
+  readonly conventions?: Conventions | undefined;
 }
 
 /** What the files of a commit say, and what is wrong with them. */
@@ -34,20 +42,20 @@ export async function readContent(
 ): Promise<Content> {
   const markers = options.renderers.flatMap((renderer) => renderer.markers);
   const selected = await selectSource(commit, { ...options, markers });
-  const { parsed, rendered } = await parseSelection(commit, selected, options, variables);
+  const { parsed, rendered, lints } = await parseSelection(commit, selected, options, variables);
   const valid = parsed.filter((each) => each.ok);
   const leftOut = valid.flatMap(({ value }) => value.leftOut);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reported = new Set(rendered.problems.map(({ where }) => where));
   return {
-    objects: parsed.map((each) => (each.ok ? each.value.manifests : each.rest)),
+    objects: parsed.map(objectsOf),
     problems: [
       ...selected.problems.filter(({ where }) => !reported.has(where)),
       ...rendered.problems,
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
       ...findNamedFileProblems(options.path, leftOut),
     ],
-    lints: valid.flatMap(({ value }) => value.lints),
+    lints: [...selected.lints, ...lints, ...valid.flatMap(({ value }) => value.lints)],
     leftOut: [...selected.unread, ...leftOut],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
@@ -57,35 +65,73 @@ export async function readContent(
 /** A file that its blob alone determines is kept in parsed form only, and does not reach a renderer again. */
 async function parseSelection(
   commit: string,
-  { plain, builds }: Selection,
-  options: RenderOptions,
+  selection: SourceSelection,
+  options: ContentOptions,
   variables: Variables | undefined,
-): Promise<{ readonly parsed: readonly ParsedFile[]; readonly rendered: Outputs }> {
-  const { cache } = options;
-  const slots = plain.map((file) => ({
+): Promise<{
+  readonly parsed: readonly ParsedFile[];
+  readonly rendered: Outputs;
+  readonly lints: readonly Lint[];
+}> {
+  const { cache, conventions } = options;
+  const slots = selection.plain.map((file) => ({
     file,
-    parsed: cache.blobs.find(file.path, file.entry.oid)?.parsed,
+    read: cache.blobs.find(file.path, file.entry.oid),
   }));
-  const missing = slots.filter(({ parsed }) => parsed === undefined);
+  const missing = slots.filter(({ read }) => read === undefined);
   const rendered = await renderFiles(
     commit,
-    [...missing.map(({ file }) => file), ...builds],
+    [...missing.map(({ file }) => file), ...selection.builds],
     options,
   );
   const unfilled = new Map(missing.map((slot) => [slot.file.path, slot]));
   const built: ParsedFile[] = [];
+  let count = 0;
   for (const output of rendered.files) {
-    const { path, text } = output;
-    const parsed = await parseRendered(output, cache, variables);
+    // Assembly rejects the revision, so the remaining files would only take time and memory.
+    if (count > OBJECTS_MAX) break;
+    const { path, text, isBuilt = false } = output;
     const slot = unfilled.get(path);
     unfilled.delete(path);
+    const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
+    if (hasSkipMarker && conventions === "argocd") continue;
+    const parsed = await parseRendered(output, cache, variables);
+    const read = { parsed, textLength: text.length, hasSkipMarker };
+    count += objectsOf(parsed).length;
     if (slot === undefined) built.push(parsed);
-    else slot.parsed = parsed;
-    if (slot !== undefined && output.isBuilt !== true && !mayUseVariables(text)) {
-      cache.blobs.set(path, slot.file.entry.oid, { parsed, textLength: text.length });
+    else slot.read = read;
+    if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
+      cache.blobs.set(path, slot.file.entry.oid, read);
       cache.renders.delete(path);
     }
   }
-  const parsed = slots.map((slot) => slot.parsed).filter((each) => each !== undefined);
-  return { parsed: [...parsed, ...built], rendered };
+  const kept = slots.filter(({ read }) => conventions !== "argocd" || read?.hasSkipMarker !== true);
+  const applied = kept.filter(
+    ({ read }) => read !== undefined && objectsOf(read.parsed).length > 0,
+  );
+  const lints = [
+    ...applied.flatMap(({ file, read }) =>
+      warnIfExcluded(file.path, read?.hasSkipMarker === true, selection, conventions),
+    ),
+    ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
+  ];
+  const parsed = kept.flatMap(({ read }) => read?.parsed ?? []);
+  return { parsed: [...parsed, ...built], rendered, lints };
+}
+
+function objectsOf(parsed: ParsedFile): readonly WrittenManifest[] {
+  return parsed.ok ? parsed.value.manifests : parsed.rest;
+}
+
+function warnIfExcluded(
+  path: string,
+  hasSkipMarker: boolean,
+  { fluxRules }: SourceSelection,
+  conventions: Conventions | undefined,
+): readonly Lint[] {
+  const rule = fluxRules.get(path);
+  const exclusions: Exclusion[] = [];
+  if (rule !== undefined) exclusions.push({ tool: "flux", rule: describeFluxRule(rule) });
+  if (hasSkipMarker) exclusions.push({ tool: "argocd", rule: `Argo CD's marker ${SKIP_MARKER}` });
+  return exclusions.map((each) => warnOfExclusion(path, each, conventions));
 }

@@ -16,7 +16,11 @@ export interface SourceCache {
     { readonly variables: Variables | undefined; readonly result: ParsedFile }
   >;
   /** Plain files without variables, by path and blob id. */
-  readonly blobs: VersionCache<{ readonly parsed: ParsedFile; readonly textLength: number }>;
+  readonly blobs: VersionCache<{
+    readonly parsed: ParsedFile;
+    readonly textLength: number;
+    readonly hasSkipMarker: boolean;
+  }>;
   readonly builder: DesiredStateBuilder;
   readonly backoff: Backoff;
   /** What files that no renderer reads were found to be, by path and blob id. */

@@ -62,6 +62,10 @@ export class FakeSource implements SourcePort {
     return await this.readTree(commit);
   }
 
+  async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
+    return this.#trees.get(commit)?.find((entry) => entry.path === path && entry.kind === "file");
+  }
+
   async readBytes(blob: string): Promise<Uint8Array> {
     await this.#ask("blob");
     return this.#blobs.get(blob) ?? Buffer.alloc(0);

@@ -62,6 +62,10 @@ export class LocalRepository implements SourcePort {
     return await this.readTree(commit, ".");
   }
 
+  async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
+    return await this.#reading(commit, async (reader) => await reader.findFile(commit, path));
+  }
+
   async readBytes(blob: string): Promise<Uint8Array> {
     return await this.#reading(undefined, async (reader) => await reader.readBytes(blob));
   }

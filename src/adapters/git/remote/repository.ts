@@ -40,6 +40,10 @@ export class RemoteRepository implements SourcePort {
     return await this.readTree(commit, ".");
   }
 
+  async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
+    return await this.#reading(commit, async () => await this.#reader.findFile(commit, path));
+  }
+
   async readBytes(blob: string): Promise<Uint8Array> {
     return await this.#clone.reading(async () => await this.#reader.readBytes(blob));
   }

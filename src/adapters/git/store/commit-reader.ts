@@ -50,6 +50,11 @@ export class CommitReader {
     return kind === "folder" ? await this.#trees.list(at) : [{ ...at, kind }];
   }
 
+  async findFile(id: string, path: string): Promise<TreeEntry | undefined> {
+    const found = await this.#trees.find((await this.readCommit(id)).tree, path);
+    return found?.kind === "file" ? { path, kind: "file", oid: found.oid } : undefined;
+  }
+
   async readBytes(blob: string): Promise<Uint8Array> {
     return await this.#blobs.readBytes(blob);
   }

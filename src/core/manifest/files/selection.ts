@@ -3,6 +3,7 @@ import type { Problem } from "../../base/problem.ts";
 import { textsAt } from "../../object/json.ts";
 import type { LeftOut } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
+import { OVERRIDE_FILE } from "./argocd-files.ts";
 import {
   folderOf,
   foldersAbove,
@@ -41,6 +42,8 @@ export interface Selection {
   readonly builds: readonly SelectedFile[];
   /** Files that no renderer reads. Their content decides whether they hold pruning. */
   readonly unclaimed: readonly SelectedFile[];
+  /** Argo CD's override files in the folders that are read or built on their own. */
+  readonly overrides: readonly SelectedFile[];
   /** Input that is not read and holds pruning. */
   readonly unread: readonly LeftOut[];
   /** With any of these, the rest is read only to report further problems. */
@@ -62,6 +65,7 @@ const NOTHING: Selection = {
   plain: [],
   builds: [],
   unclaimed: [],
+  overrides: [],
   unread: [],
   problems: [],
 };
@@ -109,14 +113,18 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const { roots, unused } = chooseKustomizeRoots(kustomizations, tree);
   const loose = files.filter(({ path }) => !isInside(path, built));
   const fault = "the kustomization in a parent folder does not refer to this one";
+  const builds = [
+    ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
+    ...others,
+  ];
+  const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
     plain: loose.filter(isManifest),
-    builds: [
-      ...files.filter(
-        ({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path)),
-      ),
-      ...others,
-    ],
+    builds,
+    overrides: files.filter(
+      ({ path }) =>
+        OVERRIDE_FILE.test(path) && (buildFolders.has(folderOf(path)) || !isInside(path, built)),
+    ),
     unclaimed: loose.filter((file) => !isManifest(file) && !isInert(file.path)),
     unread: [...found.flatMap(findUnread), ...unused.map((where) => ({ where, fault }))],
     problems: found.flatMap(findLinkProblem),
@@ -219,15 +227,15 @@ function isInside(path: string, folders: ReadonlySet<string>): boolean {
   return folders.size > 0 && foldersAbove(path).some((folder) => folders.has(folder));
 }
 
-function isBuildFile(path: string, { markers }: SelectOptions): boolean {
+export function isBuildFile(path: string, { markers }: Pick<SelectOptions, "markers">): boolean {
   return markers.includes(path.slice(path.lastIndexOf("/") + 1));
 }
 
-function isManifest({ path }: { readonly path: string }): boolean {
+export function isManifest({ path }: { readonly path: string }): boolean {
   return MANIFEST_FILE.test(path);
 }
 
-function isIgnoreFile(path: string): boolean {
+export function isIgnoreFile(path: string): boolean {
   return path === IGNORE_FILE || path.endsWith(`/${IGNORE_FILE}`);
 }
 

@@ -1,0 +1,25 @@
+import type { Lint } from "../manifest.ts";
+
+/** The tools whose rules for excluding files a stack can follow: `source.conventions`. */
+export const CONVENTIONS = ["flux", "argocd"] as const;
+
+export type Conventions = (typeof CONVENTIONS)[number];
+
+/** A file that another tool would not apply. */
+export interface Exclusion {
+  readonly tool: Conventions;
+  /** Names the tool and its rule, for a message. */
+  readonly rule: string;
+}
+
+export function warnOfExclusion(
+  path: string,
+  { tool, rule }: Exclusion,
+  conventions: Conventions | undefined,
+): Lint {
+  const setting = conventions === undefined ? ` or set source.conventions: ${tool}` : "";
+  return {
+    where: path,
+    what: `the file is applied, although ${rule} excludes it; to skip it and prune its objects, list it in .lockstepignore${setting}`,
+  };
+}
