@@ -65,12 +65,13 @@ describe("`validate` of a folder without a configuration", () => {
         )
         .join(""),
     });
-    const { code, stdout, stderr } = await lockstep(["validate", "."], { folder });
-    expect({ code, stdout }).toEqual({ code: 0, stdout: "5 objects in 1 stack, no errors\n" });
-    expect(stderr.split("\n").filter((line) => line.includes("replicas"))).toEqual([
+    const { code, stdout } = await lockstep(["validate", "."], { folder });
+    expect(code).toBe(0);
+    expect(stdout.trimEnd().split("\n")).toEqual([
       expect.stringContaining(
         "web.yaml:3:1: spec.replicas of Deployment.apps/default/web is applied only when the object is created: HorizontalPodAutoscaler.autoscaling/default/web sets it; remove it from the manifest",
       ),
+      "5 objects in 1 stack, no errors",
     ]);
   });
 

@@ -11,6 +11,9 @@ import type { PassOutcome, Reconciler } from "./reconciler.ts";
 /** How often a running pass is checked for a change that makes "in sync" untrue. */
 const CHECK_MS = 1_000;
 
+/** How long the first fetch may take before the status says that the stack is not enforced. */
+const FIRST_FETCH_MS = 10_000;
+
 export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
@@ -53,7 +56,9 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     const fetched = source.fetches.wait().then(async () => fetchTip(stack));
     await Promise.all([
       fetched.then(async () => fetchLoop(stack, signal)),
-      fetched.then(async () => passLoop(stack, options, signal)).finally(end),
+      awaitFirstFetch(stack, fetched, options)
+        .then(async () => passLoop(stack, options, signal))
+        .finally(end),
       // A sync ends with the rollout, so it cannot watch a commit stay healthy.
       options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
@@ -114,6 +119,31 @@ async function rebalance(
 async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {
   await watchdog.guard("source", async () => source.fetch());
   if (errors.has("source") || source.desired === undefined) queue.requestPass();
+}
+
+/** No pass runs before the first fetch ends, so a slow one must not leave the previous leader's status standing as current. */
+async function awaitFirstFetch(
+  stack: Reconciler,
+  fetched: Promise<void>,
+  { onStatus }: RunOptions,
+): Promise<void> {
+  const { config, ports } = stack.setup;
+  const timer = new Timer(ports.clock);
+  let reported: Promise<void> | undefined;
+  timer.set(FIRST_FETCH_MS, () => {
+    if (!stack.elector.isLeader) return;
+    reported = orWarning(ports.log, config.name, async () => {
+      if (!(await stack.withdrawStoredStatus())) return;
+      onStatus(stack.status);
+      await stack.recorder.flush();
+    });
+  });
+  try {
+    await fetched;
+  } finally {
+    timer.stop();
+    await reported;
+  }
 }
 
 async function fetchLoop(stack: Reconciler, signal: AbortSignal): Promise<void> {

@@ -209,7 +209,10 @@ export class Reconciler {
       .catch((error: unknown) => {
         if (!(error instanceof ClusterError)) throw error;
         this.errors.set("cluster", error);
-        this.#status.markUnknown({ refusals: this.errors.list() });
+        const details = { refusals: this.errors.list() };
+        // A busy server or a lost race only delays the pass.
+        if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
+        else this.#status.markNotEnforcing(details);
         return this.#idle();
       });
     this.#isInPass = false;
@@ -238,6 +241,14 @@ export class Reconciler {
     this.#status.markUnknown({ tip, reconciling: true });
     this.queue.requestPass();
     return true;
+  }
+
+  /** Before the first pass, marks the stored status as old. @returns whether there is one. @throws {ClusterError} */
+  async withdrawStoredStatus(): Promise<boolean> {
+    await this.restore();
+    this.planning.memory.mergeFights((await this.state.read()).content);
+    this.#status.markNotEnforcing();
+    return this.status.notEnforcing !== undefined;
   }
 
   /** Continues from what an earlier run or another leader stored, once per term. @throws {ClusterError} */
@@ -365,8 +376,13 @@ export class Reconciler {
 
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
     const { tip, problems } = this.source;
+    // No watch runs before the first plan, so only a read shows a suspension that was made since.
+    if (this.status.notEnforcing !== undefined && this.errors.has("source")) {
+      this.state.invalidate();
+      await this.state.read();
+    }
     this.errors.clear("cluster");
-    this.#status.markUnknown({ tip, problems, lints: [], refusals: this.errors.list() });
+    this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
     return this.#idle();
   }

@@ -1,4 +1,5 @@
 import type { StackStatus } from "../../core/documents/status-document.ts";
+import { lastWriteOf } from "../../core/inventory/agent-liveness.ts";
 import { explainUnlistable } from "../../core/messages/errors.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import { describeDeclined } from "../../core/offer/tracking.ts";
@@ -7,6 +8,7 @@ import { describeFights } from "../../core/report/entries/drift.ts";
 import { assessRollout } from "../../core/stacks/rollout.ts";
 import { emptyStatus } from "../../core/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/status/summary.ts";
+import { withSuspension } from "../../core/status/suspension.ts";
 import { findLeftFights } from "../../core/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -22,7 +24,7 @@ import type { StateStore } from "../state/store.ts";
 interface Parts {
   readonly setup: StackSetup;
   readonly source: SourceTracker;
-  readonly state: Pick<StateStore, "suspension">;
+  readonly state: Pick<StateStore, "current" | "suspension">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors">;
   readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
@@ -35,6 +37,8 @@ export class StatusTracker {
   readonly #parts: Parts;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
+  /** When the objects were last compared with Git. RFC 3339, or empty. */
+  #lastSeenAt = "";
 
   constructor(
     parts: Parts,
@@ -52,6 +56,9 @@ export class StatusTracker {
   /** Continues from a stored status, which says since when each condition has held. */
   restore(status: StackStatus): void {
     const { rollout: _, ...stored } = status;
+    const { setup, state } = this.#parts;
+    this.#lastSeenAt =
+      status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
     this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 
@@ -65,7 +72,18 @@ export class StatusTracker {
   /** For a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, ...known } = this.#current;
-    this.#current = reuse(this.#current, { ...known, ...details, inSync: false });
+    const { state } = this.#parts;
+    const next = { ...known, ...details, inSync: false };
+    this.#current = reuse(
+      this.#current,
+      state.current === undefined ? next : withSuspension(next, state.suspension),
+    );
+  }
+
+  /** For a pass that could not compare the cluster with Git at all. Says how old the last known state is. */
+  markNotEnforcing(details: Partial<StackStatus> = {}): void {
+    const notEnforcing = { lastSeenAt: this.#lastSeenAt };
+    this.markUnknown(this.#current.revision === "" ? details : { ...details, notEnforcing });
   }
 
   summarize(look: Look, execution: Execution, isPreview: boolean): Omit<PassSummary, "status"> {
@@ -80,6 +98,7 @@ export class StatusTracker {
     } = this.#parts;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
+    this.#lastSeenAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const stale = cache.kinds.findStale();
     const { status, ...found } = this.#summarizer.summarize({
@@ -109,7 +128,7 @@ export class StatusTracker {
       }),
       cycles: look.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
       writes: this.#current.writes + execution.writes,
-      now: timeText(nowMs),
+      now: this.#lastSeenAt,
     });
     const { objects, refusals, lints } = status;
     const promotion = isPreview ? undefined : this.#parts.promoter.status;

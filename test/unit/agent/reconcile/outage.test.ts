@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import { ClusterError, SourceError } from "../../../../src/core/base/errors.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+
+async function openSynced(): Promise<FakeStack> {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const running = runFakeStack(fake);
+  await fake.clock.pass(5_000);
+  await running.stop();
+  return fake;
+}
+
+test("a running agent keeps enforcing its revision while Git is down", async () => {
+  const { stack, source } = await openSynced();
+  source.refusal = new SourceError("unreachable", "down");
+  await stack.source.fetch();
+  const { status } = await stack.pass();
+  expect(status.refusals).toMatchObject([{ service: "repository" }]);
+  expect(status.notEnforcing).toBeUndefined();
+});
+
+test("a first fetch that hangs withdraws the stored status until it ends", async () => {
+  const fake = openFakeStack({ like: await openSynced() });
+  const answered = new AbortController();
+  fake.source.onRequest = async () => {
+    if (answered.signal.aborted) return;
+    await new Promise((resolve) => answered.signal.addEventListener("abort", resolve));
+  };
+  runFakeStack(fake);
+  await fake.clock.pass(11_000);
+  const during = await fake.stack.state.readStatus();
+  answered.abort();
+  await fake.clock.pass(5_000);
+  expect(during).toMatchObject({ inSync: false, notEnforcing: {} });
+  const after = await fake.stack.state.readStatus();
+  expect([after?.inSync, after?.notEnforcing]).toEqual([true, undefined]);
+});
+
+test("while the cluster is unreachable, the status keeps the time of the last complete pass", async () => {
+  const { stack, cluster, clock } = await openSynced();
+  await stack.pass();
+  const lastSeenAt = new Date(clock.now()).toISOString();
+  cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
+  for (const delayMs of [1_000, 60_000]) {
+    await clock.pass(delayMs);
+    stack.state.invalidate();
+    expect((await stack.pass()).status).toMatchObject({
+      notEnforcing: { lastSeenAt },
+      refusals: [{ service: "cluster" }],
+    });
+  }
+});
