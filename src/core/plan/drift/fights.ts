@@ -10,6 +10,7 @@ import {
 } from "../../drift/fights/fight.ts";
 import { noteTaken } from "../../drift/fights/history.ts";
 import { isNeverStopped } from "../../drift/fights/security-fields.ts";
+import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { attributeSeen } from "../../drift/seen-edits.ts";
 import type { ObjectId } from "../../object/object-id.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
@@ -50,10 +51,14 @@ function findTakings(item: ObjectCase, { found }: DriftDecision): readonly Takin
   if (isGone) return [takingOf(missingDrift(item.manifest.id))];
   const scope = scopeOf(item);
   // Removing kubectl's annotation counts only once the object is ours: then a client keeps applying it.
-  return found
+  const drifts = found
     .filter((each) => isToRevert(each) && isInScope(each, scope))
     .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))
-    .map((each) => takingOf(nameDrift(each, item)));
+    .map((each) => nameDrift(each, item));
+  const reported = drifts.filter((drift) => !isOwnAnnotation(drift));
+  if (reported.length > 0) return reported.map(takingOf);
+  // A client that keeps rewriting only Lockstep's annotations must still be rate-limited, so that counts for the whole object.
+  return drifts.slice(0, 1).map((drift) => takingOf({ ...drift, path: "" }));
 }
 
 /** The drift of an object that is gone. */

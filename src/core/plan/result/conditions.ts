@@ -3,6 +3,7 @@ import { shortText } from "../../base/masking.ts";
 import { shortCommit } from "../../base/text.ts";
 import { isLastApplied } from "../../documents/drift-entries.ts";
 import { showPath } from "../../documents/redaction.ts";
+import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
@@ -139,7 +140,8 @@ function unsettledConditions({ memory }: ObjectCase, { drift }: Decision): reado
 
 function driftConditions(decision: Decision): readonly Condition[] {
   const values = decision.drift.found.filter(
-    (each) => each.concerns === "value" && !isLastApplied(each.drift.path),
+    ({ concerns, drift }) =>
+      concerns === "value" && !isLastApplied(drift.path) && !isOwnAnnotation(drift),
   );
   const [first] = values;
   if (first === undefined) return [];

@@ -4,6 +4,7 @@ import { showPath } from "../../documents/redaction.ts";
 import type { FoundDrift } from "../../drift/context.ts";
 import type { Drift, DriftAction } from "../../drift/drift.ts";
 import { type LeftPlaces, type ListedFight, listFights } from "../../drift/fights/summary.ts";
+import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { explainFight } from "../../messages/drift.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../object/json.ts";
 import { valueIn } from "../../ownership/fields/resolution.ts";
@@ -34,6 +35,7 @@ export function planDrifts(item: ObjectCase, decision: Decision): readonly Plann
     decision.drift.found
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
+      .filter((each) => !isOwnAnnotation(each.drift))
       .map((each) => againstGit(each, item))
       .map((each) => plannedDrift(nameDrift(each, item), actionOf(each, decision, item), item)),
   );
@@ -90,8 +92,9 @@ function againstGit(found: FoundDrift, item: ObjectCase): FoundDrift {
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
 }
 
-/** What Git says by now of an object that nobody writes; `undefined`: it is written, or was applied as Git says. */
+/** The current manifest, if drift is described against it: the object is not written, or its last applied state is unknown. */
 function gitOfLeft(item: ObjectCase): JsonObject | undefined {
+  if (item.lastApplied.kind === "lost") return item.wanted.body;
   return isLeftAlone(item) && item.isPending ? item.manifest.body : undefined;
 }
 

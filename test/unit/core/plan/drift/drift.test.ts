@@ -83,7 +83,7 @@ describe("planPass, drift of one object", () => {
         memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
       },
       asked: dryRun,
-      lines: ["revert ConfigMap/shop/a: removed /metadata/annotations reverted [Ready]"],
+      lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
       title:

@@ -33,7 +33,7 @@ describe("planPass, what somebody forged to escape it", () => {
   }>([
     {
       title:
-        "a revision annotation that leads to another commit is drift, no way to apply that one",
+        "a revision annotation that leads to another commit is restored, no way to apply that one",
       look: {
         git: [a],
         before: [elsewhere],
@@ -41,9 +41,7 @@ describe("planPass, what somebody forged to escape it", () => {
         memory: memoryOf({ "ConfigMap/shop/a": applied }),
       },
       asked: dryRun,
-      lines: [
-        "revert ConfigMap/shop/a: changed /metadata/annotations/lockstep.dev~1revision by eve reverted [Ready]",
-      ],
+      lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
       title: "nor while Git's change is held: what was applied before stays",
@@ -67,7 +65,7 @@ describe("planPass, what somebody forged to escape it", () => {
       },
       asked: ["ask dry-run ConfigMap/shop/a"],
       lines: [
-        "revert ConfigMap/shop/a: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists + changed /metadata/annotations/lockstep.dev~1revision by eve reverted [DelayingChanges]",
+        "revert ConfigMap/shop/a: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
       ],
     },
     {

@@ -1,0 +1,39 @@
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
+import { isJsonObject } from "../object/json.ts";
+import { pointerSegments } from "../object/pointer.ts";
+import type { Drift } from "./drift.ts";
+
+const KEYS: ReadonlySet<string> = new Set([
+  CONTROL_KEYS.revision,
+  CONTROL_KEYS.rendered,
+  CONTROL_KEYS.filledBy,
+]);
+
+/**
+ * Whether a difference is only in the annotations that Lockstep writes for itself. They are restored, but not reported:
+ * `kubectl rollout undo` copies old ones from a ReplicaSet, and `kubectl replace` drops them, without the user meaning to.
+ */
+export function isOwnAnnotation({
+  path,
+  desired,
+  live,
+}: Pick<Drift, "path" | "desired" | "live">): boolean {
+  const segments = pointerSegments(path);
+  const start = segments.lastIndexOf("metadata");
+  const [field, key, ...below] = segments.slice(start + 1);
+  if (start < 0 || field !== "annotations" || below.length > 0) return false;
+  const keys =
+    key === undefined
+      ? [desired, live].flatMap((map) => (isJsonObject(map) ? Object.keys(map) : []))
+      : [key];
+  const isOwn = start === 0 ? isOnObject : isOnTemplate;
+  return keys.length > 0 && keys.every(isOwn);
+}
+
+function isOnObject(key: string): boolean {
+  return KEYS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
+}
+
+function isOnTemplate(key: string): boolean {
+  return key.startsWith(CONTROL_PREFIXES.content);
+}
