@@ -14,7 +14,6 @@ import { PlanState } from "./incremental/state.ts";
 import type { Look } from "./model/look.ts";
 import {
   earliest,
-  isBlocked,
   type ObjectPlan,
   type OrphanPlan,
   type Plan,
@@ -106,7 +105,7 @@ function decideAll(state: PlanState): Decided {
 /** @param crowded Workloads for which an orphan leaves no room. */
 function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks, crowded: Deadlocks): ObjectPlan {
   const key = objectKey(plan.ref.id);
-  const message = (isBlocked(plan) ? deadlocks.get(key) : undefined) ?? crowded.get(key);
+  const message = deadlocks.get(key) ?? crowded.get(key);
   if (message === undefined) return plan;
   return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
 }

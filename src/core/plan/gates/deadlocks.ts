@@ -8,11 +8,18 @@ import { findLockstepInto, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
+import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";
 
 /** By member, what is to be known: the circle, and how a person ends it. */
 export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 
 const NONE: Deadlocks = new Map();
+
+/** The waits that only a person can end: cycles of held objects, and repairs that the outage itself prevents. */
+export function findDeadlocks(world: World, orphans: readonly OrphanPlan[]): Deadlocks {
+  if (world.look.isSuspended === true || world.questions.size > 0) return NONE;
+  return new Map([...findWaitCycles(world, orphans), ...findOutageDeadlocks(world, orphans)]);
+}
 
 /**
  * Objects each of which waits, by whatever way, for itself, so that no order of writes satisfies all of them. Git refuses a cycle of
@@ -21,8 +28,7 @@ const NONE: Deadlocks = new Map();
  *
  * Never told of a circle in which anything may still move by itself.
  */
-export function findDeadlocks(world: World, orphans: readonly OrphanPlan[]): Deadlocks {
-  if (world.look.isSuspended === true || world.questions.size > 0) return NONE;
+function findWaitCycles(world: World, orphans: readonly OrphanPlan[]): Deadlocks {
   if (!mayBeClosed(world)) return NONE;
   const waits = keepStuck(findFirmWaits(world, orphans), world);
   const successors = new Map(

@@ -31,6 +31,7 @@ import { originText } from "../model/mode.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { findRollLimit } from "../restart/roll-limit.ts";
 import { findUnreadSources } from "../restart/sources.ts";
+import { withoutNeedlessWaits } from "../webhooks/repair.ts";
 import { findExternal, isExternalFresh } from "./external.ts";
 import { findChangeBlockers } from "./stacks.ts";
 
@@ -70,10 +71,11 @@ export function decideGates(item: ObjectCase, world: World, write: GatedWrite): 
     if (!isChange) return [skew];
     return [...targets.map((end) => evaluateGate(end, paths)), skew];
   }
-  const distant = isChange ? findEarlierWaveEdges(item, world) : [];
-  const inside = [...(world.edgesFrom.get(item.key) ?? []), ...distant].map((edge) =>
-    endOf(world, edge, edge.target),
-  );
+  const own = world.edgesFrom.get(item.key) ?? [];
+  const edges = isChange
+    ? withoutNeedlessWaits(item, [...own, ...findEarlierWaveEdges(item, world)], world)
+    : own;
+  const inside = edges.map((edge) => endOf(world, edge, edge.target));
   const targets = hearOutside(world, inside, look);
   const findings = look(targets);
   const seen = [

@@ -24,6 +24,7 @@ import { DELETE_HASH, type ObjectPlan, type OrphanPlan } from "../model/plan.ts"
 import { findSkip } from "../model/skip.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
 import { findKeepReason } from "../policy/keep.ts";
+import { causesOutage } from "../webhooks/repair.ts";
 import { findRoomDeadlock } from "./contention.ts";
 import { findKnotFirsts, findOrphanKnots, type OrphanKnot } from "./cycles.ts";
 import {
@@ -43,6 +44,8 @@ import { findOrphanWaits, type Needs } from "./waits.ts";
 interface PruneScene extends Needs {
   /** What hinders every delete. */
   readonly stop: string | undefined;
+  /** A hook that has not completed. */
+  readonly hook: string | undefined;
   readonly brake: string | undefined;
   /** The object in Git whose rollout may use the orphan. */
   readonly unsettled: (orphan: Orphan) => ObjectPlan | undefined;
@@ -112,7 +115,8 @@ function describeScene(
       );
       return findKnotFirsts(new Map(waits), world.look.siblings);
     }),
-    stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem ?? findHookHold(world),
+    stop: findStop(world) ?? findUnreadableHold(world) ?? dependents.problem,
+    hook: findHookHold(world),
     unsettled: ({ key, object }) =>
       successors.has(key)
         ? findUnsettled(
@@ -222,7 +226,10 @@ function findBefore(key: ObjectKey, { keys }: OrphanKnot, scene: PruneScene): re
 
 function findHold(orphan: Orphan, scene: PruneScene): Hold | undefined {
   const { key, ref } = orphan;
-  const { stop, brake, world } = scene;
+  const { brake, world } = scene;
+  // Hooks and rollouts may be unable to complete until a dead webhook or API is gone.
+  const isCure = causesOutage(orphan.object, world);
+  const stop = scene.stop ?? (isCure ? undefined : scene.hook);
   if (stop !== undefined) return { reason: stop };
   if (findActiveTask(key, world) !== undefined) return { reason: "the hook is still running" };
   const unconfirmed = brake ?? findUnconfirmed(key, scene);
@@ -236,7 +243,7 @@ function findHold(orphan: Orphan, scene: PruneScene): Hold | undefined {
   if (reason !== undefined) return { reason };
   return (
     findPodUse(orphan, scene.orphans, world) ??
-    findRolloutHold(key, scene) ??
+    (isCure ? undefined : findRolloutHold(key, scene)) ??
     findUnheard(ref, world)
   );
 }

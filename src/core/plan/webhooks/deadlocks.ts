@@ -1,0 +1,138 @@
+import { type JsonObject, objectAt, textAt } from "../../object/json.ts";
+import { isSelected } from "../../object/label-index.ts";
+import { idOf, podTemplateOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey, parseKind } from "../../object/object-id.ts";
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import { assessAsItIs, type World } from "../context/world.ts";
+import { findLive } from "../model/look.ts";
+import type { OrphanPlan } from "../model/plan.ts";
+import {
+  findRejections,
+  findRejectionsBehind,
+  findWebhook,
+  isUnfinished,
+  isWebhookConfiguration,
+  type Rejection,
+  serviceOf,
+} from "./rejections.ts";
+import { rejects } from "./scope.ts";
+
+/** Rejected writes after which a backend that is still starting counts as down. The backoff makes that about a minute. */
+const ATTEMPTS_MAX = 6;
+
+type Deadlock = readonly [key: ObjectKey, message: string];
+
+/** Objects whose change is the repair of a webhook or aggregated API, and cannot be made while that is down. */
+export function findOutageDeadlocks(
+  world: World,
+  orphans: readonly OrphanPlan[],
+): readonly Deadlock[] {
+  const rejections = findRejections(world);
+  const unlisted = orphans.flatMap((each) => findUnlistedDeadlock(each, world));
+  if (rejections.length === 0) return unlisted;
+  const configurations = [...world.select(selectConfiguration).values()];
+  const rejected = rejections.flatMap((rejection): readonly Deadlock[] => {
+    const configuration = configurations.find((each) => findWebhook(each, rejection.webhook));
+    const backend = findBlockedBackend(rejection, configuration, world);
+    if (backend === undefined) return [];
+    const advice = findWayOut(rejection, configuration, { world, orphans });
+    const what = rejection.isOfPods ? `the pods of ${rejection.key}` : rejection.key;
+    const who = backend === rejection.key ? "which is" : `which holds ${backend},`;
+    const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${what}, ${who} its own backend; ${advice}`;
+    return advice === undefined ? [] : [[rejection.key, message]];
+  });
+  return [...unlisted, ...rejected];
+}
+
+function selectConfiguration(key: ObjectKey, { look }: World): JsonObject | undefined {
+  const live = findLive(key, look);
+  return live !== undefined && isWebhookConfiguration(idOf(live)) ? live : undefined;
+}
+
+/** The webhook's Service, or a workload behind it, that is rejected or waits for what is. */
+function findBlockedBackend(
+  rejection: Rejection,
+  configuration: JsonObject | undefined,
+  world: World,
+): ObjectKey | undefined {
+  const webhook = findWebhook(configuration, rejection.webhook);
+  // A ReplicaSet keeps its error until its next attempt, which may be minutes after the repair.
+  if (rejection.isOfPods && (webhook === undefined || !rejects(webhook, rejection.request))) {
+    return undefined;
+  }
+  const service = serviceOf(webhook) ?? rejection.service;
+  if (service === undefined) return undefined;
+  const backends = world
+    .findPlans(isUnfinished)
+    .map(({ ref }) => objectKey(ref.id))
+    .filter((key) => key === service || isBehind(key, service, world));
+  const attempts = world.cases.get(rejection.key)?.memory.refused?.attempts ?? 0;
+  if (attempts < ATTEMPTS_MAX && backends.some((key) => mayRecover(key, world))) return undefined;
+  return backends.find((backend) =>
+    findRejectionsBehind(backend, world).some(({ key }) => key === rejection.key),
+  );
+}
+
+function isBehind(key: ObjectKey, serviceKey: ObjectKey, { cases }: World): boolean {
+  const [workload, service] = [cases.get(key)?.manifest, cases.get(serviceKey)?.manifest];
+  const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
+  if (workload === undefined || workload.id.namespace !== service?.id.namespace) return false;
+  const labels = objectAt(podTemplateOf(workload.body), "metadata", "labels");
+  return Object.keys(matchLabels).length > 0 && isSelected(labels, { matchLabels });
+}
+
+/** Its pods are starting, and nothing is known to stop them. */
+function mayRecover(key: ObjectKey, world: World): boolean {
+  const reading = world.look.readings.get(key);
+  return (
+    reading !== undefined &&
+    assessAsItIs(idOf(reading.object), world).kind === "waiting" &&
+    findStallCause(reading) === undefined
+  );
+}
+
+/** `undefined`: this plan changes or deletes the configuration, which may end the deadlock. */
+function findWayOut(
+  { webhook }: Rejection,
+  configuration: JsonObject | undefined,
+  { world, orphans }: { readonly world: World; readonly orphans: readonly OrphanPlan[] },
+): string | undefined {
+  if (configuration === undefined) {
+    return `set failurePolicy: Ignore on ${webhook} until the backend is repaired; to find its configuration, run: kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o 'custom-columns=KIND:.kind,NAME:.metadata.name,WEBHOOKS:.webhooks[*].name'`;
+  }
+  const id = idOf(configuration);
+  const key = objectKey(id);
+  const plan = world.decided.get(key);
+  const orphan = orphans.find(({ ref }) => objectKey(ref.id) === key);
+  if (plan?.step !== undefined || orphan?.action === "prune") return undefined;
+  const target = `${id.kind.toLowerCase()} ${id.name}`;
+  if (plan === undefined) return `delete the webhook: kubectl delete ${target}`;
+  if (plan.mode.mode !== "enforce" || plan.skip !== undefined) {
+    return `set failurePolicy: Ignore on it until the backend is repaired: kubectl edit ${target}`;
+  }
+  const first =
+    plan.blockers.length > 0 ? ", in a commit that adds and widens no webhook of it" : "";
+  return `in Git, exempt the backend in ${key} or set failurePolicy: Ignore there${first}; an edit with kubectl would be reverted`;
+}
+
+/**
+ * Nothing is pruned while a kind of the stack cannot be listed, not even the APIService or the CRD whose dead backend is the cause.
+ * Its objects may hold data, so only a person may give them up.
+ */
+function findUnlistedDeadlock({ ref, action }: OrphanPlan, { look }: World): readonly Deadlock[] {
+  if (action !== "hold" || look.unlisted.size === 0) return [];
+  const key = objectKey(ref.id);
+  const live = findLive(key, look);
+  const group = textAt(live, "spec", "group");
+  const kinds = [...look.unlisted.keys()].filter((each) => parseKind(each).group === group);
+  if (kindKey(ref.id) === "APIService.apiregistration.k8s.io" && kinds.length > 0) {
+    const message = `Deadlock: it serves ${kinds.join(", ")} itself; repair its backend, or give up these objects: kubectl delete apiservice ${ref.id.name}`;
+    return [[key, message]];
+  }
+  const kind = `${textAt(live, "spec", "names", "kind")}.${group}`;
+  if (textAt(live, "spec", "conversion", "strategy") !== "Webhook" || !kinds.includes(kind)) {
+    return [];
+  }
+  const message = `Deadlock: listing ${kind} needs its conversion webhook; repair that, or turn conversion off: kubectl patch crd ${ref.id.name} --type merge -p '{"spec":{"conversion":{"strategy":"None","webhook":null}}}'`;
+  return [[key, message]];
+}

@@ -1,0 +1,114 @@
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
+import { podTemplateOf } from "../../object/live-object.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import type { World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { findLive, preflightKey } from "../model/look.ts";
+import type { ObjectPlan } from "../model/plan.ts";
+import type { AdmissionRequest } from "./scope.ts";
+
+/** A write of an object, or the creation of its pods, that fails because an admission webhook does not answer. */
+export interface Rejection {
+  readonly key: ObjectKey;
+  readonly webhook: string;
+  /** The Service that the API server tried to call, if its error names one. */
+  readonly service: ObjectKey | undefined;
+  readonly request: AdmissionRequest;
+  readonly isOfPods: boolean;
+}
+
+export function isWebhookConfiguration({ group, kind }: ObjectId): boolean {
+  return group === "admissionregistration.k8s.io" && kind.endsWith("WebhookConfiguration");
+}
+
+export function findWebhook(configuration: Json | undefined, name: string): Json | undefined {
+  return listAt(configuration, "webhooks").find((each) => textAt(each, "name") === name);
+}
+
+/** `undefined` for a webhook that is called by URL. */
+export function serviceOf(webhook: Json | undefined): ObjectKey | undefined {
+  const service = objectAt(webhook, "clientConfig", "service");
+  return serviceKey(textAt(service, "name"), textAt(service, "namespace"));
+}
+
+function serviceKey(name?: string, namespace?: string): ObjectKey | undefined {
+  if (name === undefined || namespace === undefined) return undefined;
+  return objectKey({ group: "", kind: "Service", namespace, name });
+}
+
+/** The rejections of all decided objects. */
+export function findRejections(world: World): readonly Rejection[] {
+  return world
+    .findPlans(isUnfinished)
+    .flatMap(({ ref }) => findRejection(objectKey(ref.id), world) ?? []);
+}
+
+export function isUnfinished({ phase, step }: ObjectPlan): boolean {
+  return step !== undefined || !["Ready", "Done", "Skipped"].includes(phase);
+}
+
+/** The rejections of an object and of those that it waits for, directly or not. */
+export function findRejectionsBehind(key: ObjectKey, world: World): readonly Rejection[] {
+  const keys = new Set([key]);
+  for (const each of keys) {
+    const { blockers = [], step } = world.decided.get(each) ?? {};
+    for (const { to } of blockers) keys.add(objectKey(to));
+    for (const earlier of step?.after ?? []) keys.add(earlier);
+  }
+  return [...keys].flatMap((each) => findRejection(each, world) ?? []);
+}
+
+function findRejection(key: ObjectKey, world: World): Rejection | undefined {
+  const item = world.cases.get(key);
+  if (item === undefined) return undefined;
+  const ofWrite = findWriteError(item, world);
+  const message = ofWrite ?? findPodError(key, world) ?? "";
+  const webhook = /webhook "([^"]+)"/.exec(message)?.[1];
+  if (webhook === undefined) return undefined;
+  const [, name, namespace] = /https:\/\/([a-z\d-]+)\.([a-z\d-]+)\.svc[:/]/.exec(message) ?? [];
+  const isOfPods = ofWrite === undefined;
+  const request = requestOf(item, isOfPods, world);
+  return { key, webhook, service: serviceKey(name, namespace), request, isOfPods };
+}
+
+/** Of its last write, or of the dry run, which is all that a preview knows. */
+function findWriteError({ key, memory, wanted }: ObjectCase, { look }: World): string | undefined {
+  const { refused } = memory;
+  const answer = look.dryRuns.get(preflightKey(key, wanted.hash));
+  if (answer?.kind === "accepted") return undefined;
+  const refusal = answer?.refusal ?? refused?.refusal;
+  return refusal?.code === "webhook-failed" ? refusal.message : undefined;
+}
+
+/** A ReplicaSet quotes the API server's error in its `ReplicaFailure` condition. */
+function findPodError(key: ObjectKey, { look }: World): string | undefined {
+  const reading = look.readings.get(key);
+  const message = reading && findStallCause(reading)?.message;
+  return message?.includes("failed calling webhook") === true ? message : undefined;
+}
+
+function requestOf(
+  { manifest: { id }, live, wanted }: ObjectCase,
+  isOfPods: boolean,
+  { look }: World,
+): AdmissionRequest {
+  const { namespace } = id;
+  const namespaceLabels = {
+    ...labelsOf(
+      findLive(objectKey({ group: "", kind: "Namespace", namespace: "", name: namespace }), look),
+    ),
+    "kubernetes.io/metadata.name": namespace,
+  };
+  if (isOfPods) {
+    const labels = [labelsOf(live && podTemplateOf(live))];
+    const pod = { group: "", kind: "Pod", namespace };
+    return { id: pod, operation: "CREATE", labels, namespaceLabels };
+  }
+  const labels = [wanted.body, ...(live === undefined ? [] : [live])].map(labelsOf);
+  return { id, operation: live === undefined ? "CREATE" : "UPDATE", labels, namespaceLabels };
+}
+
+function labelsOf(object: JsonObject | undefined): JsonObject {
+  return objectAt(object, "metadata", "labels") ?? {};
+}

@@ -1,0 +1,88 @@
+import type { Edge } from "../../graph/model/edge.ts";
+import {
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  valueAt,
+} from "../../object/json.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey, objectKey } from "../../object/object-id.ts";
+import { conditionStatus } from "../../rollout/status.ts";
+import type { World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import {
+  findRejections,
+  findRejectionsBehind,
+  findWebhook,
+  isWebhookConfiguration,
+  type Rejection,
+  serviceOf,
+} from "./rejections.ts";
+import { failsClosed, rejectsNoMore } from "./scope.ts";
+
+/**
+ * The edges that a change has to wait for. A webhook configuration waits for its backend so that an outage does not reject
+ * requests. A change that rejects no more of them has no such reason, and may be what lets the backend be repaired. It does not
+ * wait for an object that its own webhooks reject either, wherever that edge comes from.
+ */
+export function withoutNeedlessWaits(
+  item: ObjectCase,
+  edges: readonly Edge[],
+  world: World,
+): readonly Edge[] {
+  const { live, lastApplied, manifest, wanted } = item;
+  if (live === undefined || !isWebhookConfiguration(manifest.id)) return edges;
+  const behind = edges.map(({ target }) =>
+    findRejectionsBehind(objectKey(target), world).filter((each) => isCausedBy(each, live)),
+  );
+  // The live object also has what a platform adds to its selectors.
+  const before = lastApplied.kind === "known" ? lastApplied.intent.expected : live;
+  const isHarmless = listAt(wanted.expected, "webhooks").every((next) =>
+    isHarmlessChange(next, before, behind.flat()),
+  );
+  if (!isHarmless) return edges;
+  return edges.filter(
+    ({ origin }, index) => !origin.startsWith("structure:") && behind[index]?.length === 0,
+  );
+}
+
+/**
+ * Whether deleting a live object ends an outage: it is an APIService that is unavailable, or a webhook configuration that is down
+ * and rejects an object of the stack or its pods.
+ */
+export function causesOutage(object: JsonObject, world: World): boolean {
+  if (kindKey(idOf(object)) === "APIService.apiregistration.k8s.io") {
+    return conditionStatus(object, "Available") === "False";
+  }
+  return (
+    isWebhookConfiguration(idOf(object)) &&
+    findRejections(world).some((each) => isCausedBy(each, object))
+  );
+}
+
+function isCausedBy({ webhook }: Rejection, configuration: JsonObject): boolean {
+  return findWebhook(configuration, webhook) !== undefined;
+}
+
+function isHarmlessChange(
+  next: Json,
+  configuration: JsonObject,
+  rejections: readonly Rejection[],
+): boolean {
+  const before = findWebhook(configuration, textAt(next, "name") ?? "");
+  if (before === undefined) return false;
+  const blocked = rejections
+    .filter(({ webhook }) => serviceOf(findWebhook(configuration, webhook)) === serviceOf(before))
+    .map(({ request }) => request);
+  // Another path, port or CA may need the next version of a backend that works. For one that is down, it may be the repair.
+  const mayCall = blocked.length > 0 || !failsClosed(next) || isCalledAlike(next, before);
+  return mayCall && rejectsNoMore(next, before, blocked);
+}
+
+function isCalledAlike(next: Json, before: Json): boolean {
+  return ["clientConfig", "admissionReviewVersions"].every((field) =>
+    isJsonEqual(valueAt(next, field) ?? null, valueAt(before, field) ?? null),
+  );
+}

@@ -1,0 +1,155 @@
+import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../object/json.ts";
+import { isSelected } from "../../object/label-index.ts";
+import type { ObjectId } from "../../object/object-id.ts";
+
+/** A request to the API server, as far as it decides whether a webhook is called. */
+export interface AdmissionRequest {
+  readonly id: Pick<ObjectId, "group" | "kind" | "namespace">;
+  readonly operation: "CREATE" | "UPDATE";
+  /** Of the new object and, for an update, of the old one. A selector has to match only one of them. */
+  readonly labels: readonly JsonObject[];
+  readonly namespaceLabels: JsonObject;
+}
+
+/** One of the fields that must all match for a webhook to be called. */
+interface Filter {
+  /** Whether `next` certainly matches nothing that `before` does not. */
+  isWithin(next: Json, before: Json): boolean;
+  mayExempt(webhook: Json, request: AdmissionRequest): boolean;
+}
+
+/** @see https://github.com/kubernetes/apiserver/tree/v0.36.1/pkg/admission/plugin/webhook/predicates */
+const FILTERS: readonly Filter[] = [
+  {
+    isWithin: (next, before) =>
+      listAt(next, "rules").every((rule) => isRuleWithin(rule, listAt(before, "rules"))),
+    mayExempt: (webhook, request) => !isRuleWithin(ruleOf(request), listAt(webhook, "rules")),
+  },
+  {
+    isWithin: (next, before) => isSelectorWithin("objectSelector", next, before),
+    mayExempt: (webhook, { labels }) =>
+      !labels.some((each) => isSelected(each, objectAt(webhook, "objectSelector") ?? {})),
+  },
+  {
+    isWithin: (next, before) => isSelectorWithin("namespaceSelector", next, before),
+    mayExempt: (webhook, { id, namespaceLabels }) =>
+      id.namespace !== "" &&
+      !isSelected(namespaceLabels, objectAt(webhook, "namespaceSelector") ?? {}),
+  },
+  {
+    isWithin: (next, before) => isSubset(expressionsOf(before), expressionsOf(next)),
+    // The expressions are CEL, which only the API server evaluates.
+    mayExempt: (webhook) => expressionsOf(webhook).length > 0,
+  },
+];
+
+/** `Fail` is the default of `admissionregistration.k8s.io/v1`. */
+export function failsClosed(webhook: Json): boolean {
+  return (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail";
+}
+
+/**
+ * Whether the outage of a webhook rejects no more requests after a change than before it.
+ *
+ * @param blocked A field that may exempt one of these requests can change in any way.
+ */
+export function rejectsNoMore(
+  next: Json,
+  before: Json,
+  blocked: readonly AdmissionRequest[],
+): boolean {
+  if (!failsClosed(next)) return true;
+  return (
+    failsClosed(before) &&
+    (isExact(next) || !isExact(before)) &&
+    FILTERS.every(
+      (filter) =>
+        filter.isWithin(next, before) || blocked.some((each) => filter.mayExempt(next, each)),
+    )
+  );
+}
+
+/** Whether the outage of a webhook certainly rejects a request. */
+export function rejects(webhook: Json, request: AdmissionRequest): boolean {
+  return failsClosed(webhook) && !FILTERS.some((filter) => filter.mayExempt(webhook, request));
+}
+
+function isExact(webhook: Json): boolean {
+  return textAt(webhook, "matchPolicy") === "Exact";
+}
+
+function expressionsOf(webhook: Json): readonly Json[] {
+  return listAt(webhook, "matchConditions").map((each) => textAt(each, "expression") ?? "");
+}
+
+/** The plural is right for workloads and for what their pods use. Any version counts. */
+function ruleOf({ id, operation }: AdmissionRequest): JsonObject {
+  return {
+    operations: [operation],
+    apiGroups: [id.group],
+    resources: [`${id.kind.toLowerCase()}s`],
+    scope: id.namespace === "" ? "Cluster" : "Namespaced",
+  };
+}
+
+function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
+  const covering = rules.filter(
+    (other) =>
+      ["*", textAt(rule, "scope")].includes(textAt(other, "scope") ?? "*") &&
+      ["operations", "apiGroups", "apiVersions"].every(
+        (field) =>
+          listAt(other, field).includes("*") || isSubset(listAt(rule, field), listAt(other, field)),
+      ),
+  );
+  const patterns = new Set(covering.flatMap((each) => resourcesOf(each)));
+  return resourcesOf(rule).every((resource) => {
+    const [name, subresource] = resource.split("/");
+    return [resource, `${name}/*`, `*/${subresource}`, "*/*"].some((each) => patterns.has(each));
+  });
+}
+
+/** Each as `resource/subresource`. */
+function resourcesOf(rule: Json): readonly string[] {
+  return listAt(rule, "resources")
+    .filter((each) => typeof each === "string")
+    .map((each) => (each.includes("/") ? each : `${each}/`));
+}
+
+function isSelectorWithin(field: string, next: Json, before: Json): boolean {
+  const stricter = requirementsOf(objectAt(next, field));
+  return requirementsOf(objectAt(before, field)).every((required) =>
+    stricter.some((each) => implies(each, required)),
+  );
+}
+
+function requirementsOf(selector: JsonObject | undefined): readonly Json[] {
+  const labels = Object.entries(objectAt(selector, "matchLabels") ?? {});
+  return [
+    ...labels.map(([key, value]) => ({ key, operator: "In", values: [value] })),
+    ...listAt(selector, "matchExpressions"),
+  ];
+}
+
+function implies(a: Json, b: Json): boolean {
+  if (textAt(a, "key") !== textAt(b, "key")) return false;
+  const [ofA, ofB] = [listAt(a, "values"), listAt(b, "values")];
+  switch (`${textAt(a, "operator")} ${textAt(b, "operator")}`) {
+    case "In In":
+      return isSubset(ofA, ofB);
+    case "In NotIn":
+      return !ofA.some((each) => ofB.includes(each));
+    case "NotIn NotIn":
+      return isSubset(ofB, ofA);
+    case "In Exists":
+    case "Exists Exists":
+    case "DoesNotExist NotIn":
+    case "DoesNotExist DoesNotExist":
+      return true;
+    default:
+      return false;
+  }
+}
+
+function isSubset(items: readonly Json[], all: readonly Json[]): boolean {
+  return items.every((each) => all.includes(each));
+}

@@ -1,0 +1,214 @@
+import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { Plan } from "../../../../../src/core/plan/model/plan.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  hashOf,
+  lookOf,
+  memoryOf,
+  NOW_MS,
+} from "../../../../support/plan/look-builder.ts";
+
+const BACKEND = "Deployment.apps/shop/policy";
+const SETTINGS = "ConfigMap/shop/settings";
+const service = manifest("Service/shop/policy", { spec: "{selector: {app: policy}}" });
+
+function backend(version: string): Manifest {
+  const pod = `{containers: [{name: a, image: "a:${version}"}], volumes: [{name: a, configMap: {name: settings}}]}`;
+  return manifest(BACKEND, {
+    labels: { app: "policy" },
+    spec: `{replicas: 0, selector: {matchLabels: {app: policy}}, template: {metadata: {labels: {app: policy}}, spec: ${pod}}}`,
+  });
+}
+
+function rules(resources: string, operations = "UPDATE"): string {
+  return `rules: [{apiGroups: [apps], apiVersions: [v1], operations: [${operations}], resources: [${resources}]}]`;
+}
+
+function selector(field: string, key: string, operator: string, values: string): string {
+  return `${field}Selector: {matchExpressions: [{key: ${key}, operator: ${operator}, values: [${values}]}]}`;
+}
+
+/** One webhook for each text, which has the fields that differ. */
+function configuration(changes: readonly string[], after?: string): Manifest {
+  const webhooks = changes.map(
+    (change): JsonObject => ({
+      name: "policy.example.org",
+      clientConfig: { service: { namespace: "shop", name: "policy" } },
+      ...parse(`{${rules("deployments, statefulsets")}}`),
+      ...parse(`{${change}}`),
+    }),
+  );
+  return manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy", {
+    rest: JSON.stringify({ webhooks }),
+    ...(after === undefined ? {} : { after }),
+  });
+}
+
+interface Scenario {
+  readonly before: readonly Manifest[];
+  readonly after: readonly Manifest[];
+  /** The object whose write failed on the webhook. */
+  readonly rejected?: Manifest;
+  readonly attempts?: number;
+  readonly isStarting?: boolean;
+}
+
+/** The plan of a commit that upgrades the backend. */
+function planOf({ before, after, rejected, attempts = 1, isStarting = false }: Scenario): Plan {
+  const old = [service, backend("1"), ...before];
+  const conditions = [{ type: "Available", status: isStarting ? "False" : "True" }];
+  const live = old.map((each) =>
+    each.id.kind === "Deployment"
+      ? withStatus(appliedAt(each), { observedGeneration: 1, conditions })
+      : appliedAt(each),
+  );
+  const message =
+    'failed calling webhook "policy.example.org": Post "https://policy.shop.svc:443/": EOF';
+  const refusal = { code: "webhook-failed", message, retry: "after-wait" } as const;
+  const refused = rejected && {
+    intentHash: hashOf(rejected),
+    refusal,
+    attempts,
+    retryAtMs: NOW_MS + 1,
+  };
+  const memory = memoryOf({
+    [rejected?.id.kind === "ConfigMap" ? SETTINGS : BACKEND]: { refused },
+  });
+  const git = [service, backend("2"), ...after];
+  return decide(lookOf({ git, before: old, live, memory })).plan;
+}
+
+function isApplied({ objects }: Plan): boolean {
+  return objects.some(({ ref, step }) => ref.id.kind.startsWith("Valid") && step !== undefined);
+}
+
+function deadlocksOf({ objects }: Plan): readonly string[] {
+  return objects.flatMap(({ conditions }) =>
+    conditions.flatMap(({ type, message }) => (type === "Deadlock" ? [message] : [])),
+  );
+}
+
+const NAME = "kubernetes.io/metadata.name";
+const EXEMPT = selector("object", "app", "NotIn", "policy");
+const CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
+
+describe("a change of a webhook configuration, while its backend is upgraded", () => {
+  test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
+    ["an object selector", "always", "", [EXEMPT]],
+    ["a namespace selector", "always", "", [selector("namespace", NAME, "NotIn", "shop")]],
+    [
+      "more exempt values",
+      "always",
+      selector("object", "app", "NotIn", "a"),
+      [selector("object", "app", "NotIn", "a, b")],
+    ],
+    ["fewer resources", "always", "", [rules("statefulsets")]],
+    ["no wildcards", "always", rules('"*"', '"*"'), [rules("statefulsets")]],
+    ["a match condition", "always", "", [CONDITION]],
+    ["failing open", "always", "", ["failurePolicy: Ignore"]],
+    ["other resources", "when rejected", "", [rules("daemonsets")]],
+    ["another operation", "when rejected", "", [rules("deployments", "CREATE")]],
+    [
+      "another namespace",
+      "when rejected",
+      `namespaceSelector: {matchLabels: {${NAME}: shop}}`,
+      [`namespaceSelector: {matchLabels: {${NAME}: other}}`],
+    ],
+    ["another match condition", "when rejected", CONDITION.replace("false", "true"), [CONDITION]],
+    [
+      "another port",
+      "when rejected",
+      "",
+      ["clientConfig: {service: {namespace: shop, name: policy, port: 8443}}"],
+    ],
+    ["more resources", "never", "", [rules('"*"')]],
+    ["a subresource", "never", rules('"*"'), [rules('"*", deployments/scale')]],
+    ["an exemption with more resources", "never", "", [`${EXEMPT}, ${rules('"*"')}`]],
+    ["an exemption with a new webhook", "never", "", [EXEMPT, "name: new.example.org"]],
+    ["a dropped selector", "never", "objectSelector: {matchLabels: {app: policy}}", [""]],
+    ["failing closed", "never", "failurePolicy: Ignore", [""]],
+  ])("%s goes first: %s", (_what, when, before, after) => {
+    const scenario = { before: [configuration([before])], after: [configuration(after)] };
+    const plans = [planOf(scenario), planOf({ ...scenario, rejected: backend("2") })];
+    expect(plans.map(isApplied)).toEqual([when === "always", when !== "never"]);
+    expect(plans.map((each) => deadlocksOf(each).length)).toEqual([0, when === "never" ? 1 : 0]);
+  });
+
+  test("an order from an annotation holds an exemption unless the webhook rejects its target", () => {
+    const scenario = { before: [configuration([""])], after: [configuration([EXEMPT], BACKEND)] };
+    expect(isApplied(planOf(scenario))).toBe(false);
+    expect(isApplied(planOf({ ...scenario, rejected: backend("2") }))).toBe(true);
+  });
+});
+
+describe("a webhook that rejects the repair of its backend", () => {
+  const same = { before: [configuration([""])], after: [configuration([""])] };
+
+  test("is a deadlock also if it rejects what the backend waits for", () => {
+    const old = manifest(SETTINGS, { rest: "data: {a: old}" });
+    const rejected = manifest(SETTINGS, { rest: "data: {a: new}" });
+    const scenario = { before: [...same.before, old], after: [...same.after, rejected] };
+    expect(deadlocksOf(planOf({ ...scenario, rejected }))).toEqual([
+      expect.stringContaining(`rejects ${SETTINGS}, which holds ${BACKEND}`),
+    ]);
+  });
+
+  test("is no deadlock while the backend may still start", () => {
+    const scenario = { ...same, rejected: backend("2"), isStarting: true };
+    expect(deadlocksOf(planOf({ ...scenario, attempts: 5 }))).toEqual([]);
+    expect(deadlocksOf(planOf({ ...scenario, attempts: 6 }))).toHaveLength(1);
+  });
+
+  test("is recognised by its address if the stack does not have it", () => {
+    expect(deadlocksOf(planOf({ before: [], after: [], rejected: backend("2") }))).toEqual([
+      expect.stringContaining("kubectl get validatingwebhookconfigurations"),
+    ]);
+  });
+
+  test("is pruned without waiting for the backend", () => {
+    const plan = planOf({ ...same, after: [], rejected: backend("2") });
+    expect(plan.orphans.map(({ action }) => action)).toEqual(["prune"]);
+    expect(deadlocksOf(plan)).toEqual([]);
+  });
+});
+
+test.each([
+  ["False", "prune"],
+  ["True", "hold"],
+])("a dropped APIService whose Available is %s, during a rollout: %s", (status, action) => {
+  const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
+  const conditions = [{ type: "Available", status }];
+  const live = [appliedAt(backend("1")), withStatus(appliedAt(api), { conditions })];
+  const { plan } = decide(lookOf({ git: [backend("2")], before: [backend("1"), api], live }));
+  expect(plan.orphans.map((each) => each.action)).toEqual([action]);
+});
+
+test.each([
+  ["APIService.apiregistration.k8s.io/v1.sea.example", "", "kubectl delete apiservice v1.sea."],
+  [
+    "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example",
+    "names: {kind: Boat}, conversion: {strategy: Webhook}",
+    "kubectl patch crd boats.sea.example",
+  ],
+])("the prune of %s, held by its own outage, names the way out", (id, spec, command) => {
+  const dead = manifest(id, { spec: `{group: sea.example, ${spec}}` });
+  const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
+  function reasonWith(kind: string): string | undefined {
+    const look = lookOf({
+      git: [service],
+      before: [service, dead],
+      live: [service, dead].map((each) => appliedAt(each)),
+      unlisted: { [kind]: "unavailable" },
+      rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
+    });
+    return decide(look).plan.orphans[0]?.reason;
+  }
+  expect(reasonWith("Boat.sea.example")).toContain(command);
+  expect(reasonWith("Car.road.example")).not.toContain("Deadlock");
+});
