@@ -48,7 +48,8 @@ export async function findResources(
   const targets = contents.flatMap(({ desired }) =>
     desired.graph.edges.map(({ target }) => target),
   );
-  for (const id of [...manifests.map((each) => each.id), ...targets]) {
+  const leaving = contents.flatMap((each) => each.leaving);
+  for (const id of [...manifests.map((each) => each.id), ...targets, ...leaving]) {
     if (resources.has(kindKey(id))) continue;
     const guess = guessResource(id);
     log.warn(
