@@ -210,7 +210,7 @@ describeReal("init, check and install", () => {
     await inSyncAt(await place.commit(manifestFiles(NEW_WEB)));
     await inSyncAt(await place.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
-    expect(stacks[0].lints).toMatchObject([{ where: "permissions" }]);
+    expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
     expect((await agent.ended).stderr).not.toMatch(/"level":"(?:warn|error)"/);

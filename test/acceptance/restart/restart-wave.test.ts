@@ -18,6 +18,8 @@ import { interpose } from "../../support/stack/interpose.ts";
 import type { TestStack } from "../../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
+const asAdminBecause = "lockstep disown runs with the credentials of its user";
+
 const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];
 const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
 
@@ -63,7 +65,7 @@ async function keeperOf(stack: TestStack): Promise<JsonObject> {
 
 /** Beside Wave's owner of the stack's workload: one of another workload, and one that is not in Wave's form. */
 async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
-  const stack = await openInSync([WEB], SECRETS);
+  const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
   await create(stack, deployment("stranger"));
   const ofStranger = await ownerOf(stack, deployment("stranger"));
   const web = await ownerOf(stack, WEB);
@@ -125,7 +127,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
   });
 
   test("S7: it stays when its consumer goes; one that Wave still owns goes with it", async () => {
-    const stack = await openInSync([WEB, deployment("other")], SECRETS);
+    const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
     const web = await ownerOf(stack, WEB);
     await own(stack, "db", [web]);
     await own(stack, "left", [web]);

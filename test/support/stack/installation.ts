@@ -28,8 +28,6 @@ const NOTHING = { desired: { manifests: [], graph: { edges: [] } }, leaving: [] 
 /** By the agent's namespace. */
 const installations = new Map<string, Installation>();
 
-let inspector: ClusterInspector | undefined;
-
 /** A new ServiceAccount of the agent in that namespace. Each stack gets one, so that its requests stand apart in the audit log. */
 export async function createAgentAccount(namespace: string): Promise<TestUser> {
   if (!installations.has(namespace)) installations.set(namespace, new Installation(namespace));
@@ -68,7 +66,12 @@ export class Installation {
 
   /** Grants what the stack needs at a commit, and revokes what it no longer needs. Without a commit it only adds. */
   async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
-    const turn = this.#queue.then(async () => this.#install(agent, stack, desired));
+    const turn = this.#queue.then(async () => {
+      const reader = connectAsAdmin();
+      await this.#install(agent, stack, desired, reader).finally(async () =>
+        reader.cluster.close(),
+      );
+    });
     this.#queue = turn.catch(() => undefined);
     await turn;
   }
@@ -77,12 +80,10 @@ export class Installation {
     agent: AgentConfig["agent"],
     stack: StackConfig,
     rendered: Desired | undefined,
+    reader: ClusterInspector,
   ): Promise<void> {
     const key = JSON.stringify(stack);
     if (rendered === undefined && this.#stacks.has(key)) return;
-    const reader = openInspector();
-    // Tests add CRDs.
-    await reader.cluster.readCapabilities(true);
     const desired = rendered ?? NOTHING.desired;
     const options = { agent, cluster: reader.cluster, sha256 };
     // A stack's first commit has no orphans, and the search would list every kind.
@@ -162,9 +163,9 @@ async function createNamespace(name: string): Promise<boolean> {
   }
 }
 
-/** The administrator's connection, which lasts as long as the control plane. */
-function openInspector(): ClusterInspector {
-  inspector ??= connectKubernetes({
+/** A connection caches discovery, and tests add CRDs, so each installation needs a new one. */
+function connectAsAdmin(): ClusterInspector {
+  return connectKubernetes({
     credentials: { kind: "kubeconfig", files: [realCluster().kubeconfig], context: undefined },
     manager: "installer",
     namespace: "default",
@@ -174,5 +175,4 @@ function openInspector(): ClusterInspector {
     log: SILENT_LOG,
     clock: SYSTEM_CLOCK,
   }).inspector;
-  return inspector;
 }
