@@ -2,6 +2,7 @@ import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../base/control-keys.ts";
 import { base64Of } from "../../base/encoding.ts";
 import { suggestKey } from "../../base/spelling.ts";
 import { pathText, quoted } from "../../base/text.ts";
+import { findMarkWarnings } from "../../catalogue/marks/warnings.ts";
 import {
   isJsonObject,
   type Json,
@@ -99,6 +100,7 @@ export function stripManifest(body: JsonObject): StrippedManifest {
       what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
     })),
     ...findIdleMarks(bare),
+    ...findMarkWarnings(bare),
   ];
   if (!isSecret(bare) || bare["stringData"] === undefined) {
     return { body: bare, lints, problems: [] };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findMarkWarnings } from "../../../../../src/core/catalogue/marks/warnings.ts";
 import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import { parseFile } from "../../../../../src/core/manifest/parsing/file.ts";
 import type { JsonObject } from "../../../../../src/core/object/json.ts";
 import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
@@ -125,6 +126,14 @@ test("an unsupported protection gives a warning in Git and on the live object", 
   expect(findMarkWarnings({ metadata })).toMatchObject([{ what: says }]);
   const [object] = planOf({ git: [settings("1")], live: [markedByHand(metadata)] }).objects;
   expect(object?.conditions).toEqual([{ type: "SkipIgnored", message: says }]);
+});
+
+test("the warning has the position of the mark", () => {
+  const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations:\n    ${OPTIONS}: Force=true\n`;
+  const what = `"Force=true" in annotation ${OPTIONS} has no effect in Lockstep`;
+  expect(parseFile({ path: "f.yaml", text })).toMatchObject({
+    value: { lints: [{ where: expect.stringMatching(/^f\.yaml:6:/), what }] },
+  });
 });
 
 test("the tools' records, and marks that Lockstep follows, give no warning", () => {
