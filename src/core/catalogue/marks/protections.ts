@@ -14,7 +14,7 @@ export type Effect = "keep" | "confirm" | "create-once" | "hands-off" | "unmanag
  * How the tool compares the value. `folded` ignores case, and `trimmed` also surrounding spaces. `list` looks for an
  * item of a comma-separated list. `boolean` is Go's `strconv.ParseBool`. `any` ignores the value.
  */
-export type Comparison = "exact" | "folded" | "trimmed" | "list" | "boolean" | "any";
+type Comparison = "exact" | "folded" | "trimmed" | "list" | "boolean" | "any";
 
 /** A label or annotation by which another deployment tool protects an object. */
 export interface Protection {
