@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { StackStatus } from "../../../src/core/documents/status-document.ts";
 import type { JsonObject } from "../../../src/core/object/json.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
+import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { deployment, service, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { passes, passUntil } from "../../support/stack/follow-stack.ts";
@@ -63,7 +64,7 @@ describeReal("Pruning what pods use", () => {
     expect(await findLive(stack, settings("one", {}))).toBeDefined();
 
     const finished = { merge: { status: { phase: "Succeeded" } } };
-    await admin().patch(targetIn(namespace, pod), finished, { subresource: "status" });
+    await admin().patch({ ...kind, name: nameOf(pod) }, finished, { subresource: "status" });
     await expect
       .poll(async () => findLive(stack, settings("one", {})), { timeout: 45_000 })
       .toBeUndefined();
