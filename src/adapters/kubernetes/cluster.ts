@@ -1,7 +1,13 @@
 import { ClusterError } from "../../core/base/errors.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
 import { idOf } from "../../core/object/live-object.ts";
-import { groupOf, type ObjectKey, type ObjectRef, objectKey } from "../../core/object/object-id.ts";
+import {
+  groupOf,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+  versionOf,
+} from "../../core/object/object-id.ts";
 import type { Sighting } from "../../core/object/sighting.ts";
 import type {
   ApplyAnswer,
@@ -224,9 +230,11 @@ export class KubernetesCluster implements ClusterPort {
 
   follow(selection: Selection, onChange: WatchHandler): Following {
     const { apiVersion, kind } = selection;
-    const isAboutKinds = servesKinds({ group: groupOf(apiVersion), kind });
+    const watched = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
+    const isAboutKinds = servesKinds(watched);
     return this.#informers.follow(selection, (key) => {
       if (isAboutKinds) this.#kindsChanged();
+      if (key === undefined) this.#kindFacts.retryForbidden(watched);
       onChange(key);
     });
   }

@@ -38,7 +38,10 @@ async function marksOf(stack: TestStack): Promise<readonly string[]> {
 
 /** A workload that a Secret restarted, and that was let go then. */
 async function openReleased(): Promise<TestStack> {
-  const stack = await openInSync([WEB], [DB], { config: ["secrets: { window: 0s }"] });
+  const stack = await openInSync([WEB], [DB], {
+    config: ["secrets: { window: 0s }"],
+    asAdminBecause: "lockstep release runs with the credentials of its user",
+  });
   await setData(stack, "db", { a: "two" });
   await passUntilRolled(stack, [WEB], 2);
   expect(await marksOf(stack)).toEqual(["lockstep.dev/seen-", "source.lockstep.dev/"]);

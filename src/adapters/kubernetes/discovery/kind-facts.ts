@@ -28,6 +28,8 @@ const BUILT_IN_GROUP =
 export class KindFactsReader {
   readonly #client: HttpClient;
   readonly #facts = new Map<string, Promise<KindFacts>>();
+  /** The keys of `#facts` whose CRD could not be read for lack of permission. */
+  readonly #forbidden = new Set<string>();
 
   constructor(client: HttpClient) {
     this.#client = client;
@@ -35,7 +37,7 @@ export class KindFactsReader {
 
   /** @throws {ClusterError} when the CRD cannot be read now; not allowed to read it counts as not declared. */
   async read(kind: DiscoveredKind): Promise<KindFacts> {
-    const key = `${kind.version} ${kindKey(kind)}`;
+    const key = keyOf(kind);
     const known = this.#facts.get(key);
     if (known !== undefined) return known;
     const asked = this.#askCrd(kind);
@@ -47,6 +49,12 @@ export class KindFactsReader {
   /** A CRD has changed. */
   invalidate(): void {
     this.#facts.clear();
+    this.#forbidden.clear();
+  }
+
+  /** Reads a forbidden CRD again on its next use. Its permission is usually granted together with those for the kind. */
+  retryForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
+    if (this.#forbidden.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 
   async #askCrd(kind: DiscoveredKind): Promise<KindFacts> {
@@ -61,6 +69,7 @@ export class KindFactsReader {
       method: "GET",
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
+    if (answer.status === 403) this.#forbidden.add(keyOf(kind));
     // 404: an aggregated API serves it.
     if (answer.status === 404 || answer.status === 403) return withoutCrd;
     if (answer.status !== 200) {
@@ -86,6 +95,10 @@ export class KindFactsReader {
       ...(replicasPath !== undefined && { replicasPath }),
     };
   }
+}
+
+function keyOf(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): string {
+  return `${kind.version} ${kindKey(kind)}`;
 }
 
 function readStatusSchema(root: Json | undefined): NonNullable<KindFacts["statusSchema"]> {
