@@ -26,6 +26,10 @@ export interface Selection {
   readonly namespace: string;
   readonly labelSelector: string;
   readonly name: string;
+  /** Only for a list, and only without `name`. */
+  readonly fieldSelector?: string;
+  /** Only for a watch: the stack can sync without it, so a missing permission is no error. */
+  readonly isOptional?: boolean;
 }
 
 /** Receives the key of an object that changed, or `undefined` after a list or a change of the watch's state. */

@@ -114,7 +114,7 @@ export class ScopedCluster implements ClusterPort {
           mayWatchAll: this.#mayListAll(selection),
         })
       : this.#cluster.follow(selection, onChange);
-    this.#watches.add(watch);
+    if (selection.isOptional !== true) this.#watches.add(watch);
     return {
       selection,
       state: () => watch.state(),

@@ -7,8 +7,9 @@ import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { SeenHistory } from "../../core/drift/seen-edits.ts";
 import { type Catalogue, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
 import { isMember } from "../../core/inventory/membership.ts";
+import type { Lint } from "../../core/manifest/manifest.ts";
 import { type JsonObject, textAt } from "../../core/object/json.ts";
-import { labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
+import { idOf, labelOf, resourceVersionOf } from "../../core/object/live-object.ts";
 import {
   apiVersionOf,
   groupOf,
@@ -22,8 +23,9 @@ import type { Sighting } from "../../core/object/sighting.ts";
 import { mayRefer } from "../../core/plan/context/live-edges.ts";
 import type { Desired, Look } from "../../core/plan/model/look.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
+import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
 import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
-import type { KindFacts, RolloutReading } from "../../core/rollout/reading.ts";
+import type { KindFacts, Owned, RolloutReading } from "../../core/rollout/reading.ts";
 import type { Following } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../access/fallback-watch.ts";
 import { reuse } from "../runtime/identity.ts";
@@ -41,6 +43,8 @@ import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { listMembers, MemberKinds } from "./member-kinds.ts";
+import { OwnedObjects } from "./owned.ts";
+import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { PodIndex, podSelections } from "./pods.ts";
 import { References } from "./references.ts";
 import { RelatedObjects } from "./related.ts";
@@ -50,6 +54,9 @@ import { Watches } from "./watches.ts";
 
 /** Objects that are watched by name: targets outside the stack, and objects in Git that are not members yet. */
 const NAMED_MAX = 500;
+
+/** Each link between a custom resource and its workloads may need a watch. A longer chain continues in the next pass. */
+const OWNER_DEPTH_MAX = 8;
 
 /** Nothing can be expected of the status of a kind that is not served. */
 export const NO_FACTS: KindFacts = {
@@ -98,6 +105,7 @@ export class ClusterCache {
   readonly #references: References;
   readonly #digestKeys: DigestKeys;
   readonly #related: RelatedObjects;
+  readonly #owned: OwnedObjects;
   readonly #catalogue: Catalogue;
   readonly #responses = new Responses();
   readonly #pods = new PodIndex();
@@ -127,6 +135,7 @@ export class ClusterCache {
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
     this.#references = new References(setup, this.watches);
     this.#related = new RelatedObjects(this.watches);
+    this.#owned = new OwnedObjects(setup.ports, queue);
     this.#digestKeys = new DigestKeys(setup);
     this.#catalogue = resolveCatalogue(setup.rules.associations);
   }
@@ -176,6 +185,11 @@ export class ClusterCache {
       for (const key of this.#refresh(index)) changed.add(key);
       if (this.#related.needsNewWatch) this.#queue.requestPass();
     }
+    for (let depth = 0; this.#owned.needsWatches && depth < OWNER_DEPTH_MAX; depth += 1) {
+      await this.#owned.watch();
+      for (const key of this.#refresh(index)) changed.add(key);
+    }
+    if (this.#owned.needsWatches) this.#queue.requestPass();
     if (changed.size > 0 || this.#version === 0) this.#version += 1;
     return {
       index,
@@ -202,11 +216,18 @@ export class ClusterCache {
     ];
   }
 
+  /** What cannot be known with the stack's permissions. */
+  findLints(): readonly Lint[] {
+    return [...this.#setup.ports.cluster.findLints(), ...this.#owned.findLints()];
+  }
+
   relist(): void {
+    this.#owned.relist();
     for (const watch of [...this.watches.all, ...this.#ownWatches.all]) watch.relist();
   }
 
   close(): void {
+    this.#owned.close();
     this.watches.set([]);
     this.#ownWatches.set([]);
   }
@@ -218,6 +239,24 @@ export class ClusterCache {
       this.#setup.rules.versionPaths,
       this.#revision?.index.versionGated.has(key) === true,
     );
+  }
+
+  /** Lists what a freshly read custom resource owns. */
+  async readOwned(object: JsonObject, lists: OwnedLists): Promise<Owned | undefined> {
+    const { namespace } = idOf(object);
+    const cached = this.#readings.get(objectKey(idOf(object)));
+    // For a cluster-scoped resource, listing every namespace would take too long.
+    const used = new Set(cached?.owned?.objects.map((each) => idOf(each).namespace));
+    const selections = this.#namespacesOf(object)
+      .filter((each) => each === namespace || used.has(each))
+      .flatMap((each) => this.#owned.selectionsIn(each));
+    return selections.length === 0 ? undefined : lists.read(object, selections, cached);
+  }
+
+  /** Where the workloads of an object are looked for. */
+  #namespacesOf(object: JsonObject): readonly string[] {
+    const stack = this.#revision?.index.namespaces ?? [];
+    return findWorkloadNamespaces(object, stack, this.#setup.rules.health);
   }
 
   noteWritten(key: ObjectKey, object: JsonObject): void {
@@ -354,6 +393,7 @@ export class ClusterCache {
       written.keys(),
       this.#gone.keys(),
       this.#references.expiring,
+      this.#owned.takeResync(),
     ];
     if (this.watches.takeResync() || this.#needsResync) {
       sources.push(
@@ -385,6 +425,12 @@ export class ClusterCache {
         this.#refreshHistory(key, watches),
       ];
       if (!changes.includes(true)) keys.delete(key);
+    }
+    // A resource may have been read before the workload that lends it its template.
+    for (const key of keys) {
+      for (const reader of this.#owned.readersOf(key)) {
+        if (this.#refreshReading(reader)) keys.add(reader);
+      }
     }
     return keys;
   }
@@ -427,11 +473,17 @@ export class ClusterCache {
     return this.memos.call(isMember, object, this.#setup.rules);
   }
 
-  #refreshReading(key: ObjectKey): boolean {
+  readonly #findLive = (key: ObjectKey): JsonObject | undefined => {
     const sighting = this.#sightings.get(key);
-    const object = sighting?.kind === "present" ? sighting.object : undefined;
+    return sighting?.kind === "present" ? sighting.object : undefined;
+  };
+
+  #refreshReading(key: ObjectKey): boolean {
+    const object = this.#findLive(key);
     const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#related.track(key, object && this.relatedOf(key, object));
+    const resource = object && { object, namespaces: this.#namespacesOf(object) };
+    const owned = this.#owned.track(key, resource, this.#findLive);
     toggle(this.#referring, key, object !== undefined && mayRefer(object, this.#catalogue));
     if (object === undefined) return this.#readings.delete(key);
     const facts =
@@ -440,6 +492,7 @@ export class ClusterCache {
     if (
       before?.object === object &&
       before.facts === facts &&
+      isSameOwned(before.owned, owned) &&
       haveSameItems(before.pods, pods) &&
       haveSameItems(before.related ?? [], related ?? []) &&
       haveSameItems(before.replicaSets, replicaSets)
@@ -451,6 +504,7 @@ export class ClusterCache {
       pods,
       replicaSets,
       related,
+      owned,
       facts,
       readAtMs: this.#setup.ports.clock.now(),
       source: "cache",

@@ -15,6 +15,7 @@ import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { sourceId } from "../../core/restart/source-view.ts";
 import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
+import { namespacesOf } from "../../core/rollout/owned/scope.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -25,6 +26,7 @@ export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
   readonly kinds: readonly KindAtVersion[];
   readonly scope: ApplySetScope;
+  readonly namespaces: readonly string[];
   readonly podSelections: readonly Selection[];
   /** The kinds of autoscaler that could scale an object, in each namespace. */
   readonly autoscalers: readonly Omit<ObjectId, "name">[];
@@ -75,6 +77,7 @@ function indexManifests(
       manifests.map(({ id }) => id),
       parent.namespace,
     ),
+    namespaces: namespacesOf(manifests.map(({ id }) => id)),
     podSelections: uniqueBy(
       manifests.flatMap(({ body }) => podSelections(body, rules.versionPaths)),
       selectionKey,

@@ -22,14 +22,14 @@ interface Ports extends Pick<StackPorts, "clock"> {
 /** The watches of one stack. Their events enqueue object keys. */
 export class Watches {
   readonly #ports: Ports;
-  readonly #queue: WorkQueue;
+  readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
   readonly #watches = new Map<string, Following>();
   /** By `scopeText`. */
   readonly #byScope = new Index<Following>();
   readonly #listed = new Trigger();
   #needsResync = false;
 
-  constructor(ports: Ports, queue: WorkQueue) {
+  constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
     this.#ports = ports;
     this.#queue = queue;
   }

@@ -1,4 +1,6 @@
 import { maySee } from "../../core/access/policy.ts";
+import { uniqueBy } from "../../core/base/collections.ts";
+import { groupBy } from "../../core/base/group-by.ts";
 import type { Mode } from "../../core/base/mode.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { findDependentKinds, resolveCatalogue } from "../../core/graph/associations/catalogue.ts";
@@ -25,6 +27,8 @@ import { autoscalerKindsOf } from "../../core/released/autoscalers.ts";
 import { compileTemplates, restartChoice, templateOf } from "../../core/restart/rules.ts";
 import { findOperatorSources, findSources } from "../../core/restart/sources.ts";
 import { compileHealth } from "../../core/rollout/health/compile-health.ts";
+import { findWorkloadNamespaces, namespacesOf } from "../../core/rollout/owned/scope.ts";
+import { OWNED_KINDS } from "../../core/rollout/pods/owner-index.ts";
 import { findRelated } from "../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import { POD_CONTROLLERS } from "../planning/pod-users.ts";
@@ -90,6 +94,7 @@ export function permissionsOf(
     ]),
     ...references,
     ...relatedNeeds(content),
+    ...ownedNeeds(content, resources),
     ...orphanNeeds(content),
     ...dependencyNeeds(content),
     ...unreadyNeeds(content),
@@ -231,6 +236,30 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
     }));
     return hasPods ? [...watchNeeds(id, [parseKind("Pod")]), ...related] : related;
   });
+}
+
+/** A custom resource is judged by what it owns. The kinds between it and its workloads are usually of its own API group. */
+function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly Need[] {
+  const { health } = compileHealth(stack.health);
+  const ids = desired.manifests.map(({ id }) => id);
+  const targets = desired.graph.edges
+    .filter((each) => !each.informational)
+    .map(({ target }) => target);
+  const namespaces = namespacesOf(ids);
+  const workloads = OWNED_KINDS.map(({ apiVersion, kind }) => ({
+    group: groupOf(apiVersion),
+    kind,
+  }));
+  const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
+  return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
+    findWorkloadNamespaces(stubOf(id), namespaces, health).flatMap((namespace) => {
+      const links = (byGroup.get(id.group) ?? []).filter(({ kind }) => kind !== id.kind);
+      return [
+        ...[...workloads, ...links].map((kind) => ({ ...kind, namespace, verbs: WATCH })),
+        { ...parseKind("Event"), namespace: id.namespace || "default", verbs: ["list"] },
+      ].map((need) => ({ ...need, isOptional: true }));
+    }),
+  );
 }
 
 function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly Need[] {

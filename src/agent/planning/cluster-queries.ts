@@ -16,6 +16,7 @@ import type {
 } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { SourceReading } from "../../core/restart/source-view.ts";
+import { quoteLastWarning } from "../../core/rollout/owned/warning-event.ts";
 import {
   labelSelectorText,
   type PodSelection,
@@ -24,6 +25,7 @@ import {
 import type { RolloutReading } from "../../core/rollout/reading.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { type ClusterCache, NO_FACTS } from "../cache/cluster-cache.ts";
+import type { OwnedLists } from "../cache/owned-lists.ts";
 import { listRelated } from "../cache/related.ts";
 import { podSelection } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -35,6 +37,7 @@ export type QueryAnswer = { readonly object: ObjectKey } & (
   | { readonly ask: "dependents"; readonly value: FoundDependents }
   | { readonly ask: "siblings" }
   | { readonly ask: "pods"; readonly key: string; readonly value: ListedPods }
+  | { readonly ask: "warning"; readonly key: string; readonly value: string }
   | { readonly ask: "at-version"; readonly key: string; readonly value: Sighting }
   | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunAnswer }
   | { readonly ask: "probe"; readonly key: string; readonly value: ProbeAnswer }
@@ -44,7 +47,7 @@ export type QueryAnswer = { readonly object: ObjectKey } & (
 export type Query<Type extends Question["ask"]> = Extract<Question, { readonly ask: Type }>;
 
 export type ClusterQuery = Query<
-  "object" | "at-version" | "source" | "rollout" | "pods" | "dry-run" | "probe"
+  "object" | "at-version" | "source" | "rollout" | "pods" | "warning" | "dry-run" | "probe"
 >;
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
@@ -52,7 +55,10 @@ type Ports = Pick<StackPorts, "cluster" | "clock">;
 /** Decides which other objects belong to a rollout. */
 interface RolloutScope {
   readonly paths: VersionPaths;
-  readonly cache: Pick<ClusterCache, "relatedOf">;
+  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+  readonly lists: OwnedLists;
+  /** The agent's own names, under which it records Events. */
+  readonly managers: readonly string[];
 }
 
 /** Answers a query about one object. An API error is an answer too. */
@@ -86,6 +92,8 @@ export async function queryCluster(
         key: query.key,
         value: await listPodsAndControllers(query.key, cluster),
       };
+    case "warning":
+      return { ask, object, key: query.key, value: await readWarning(query, cluster, scope) };
     case "dry-run":
       return { ask, object, key: query.key, value: await dryRun(query, cluster) };
     case "probe":
@@ -105,7 +113,7 @@ function asUnreadable(error: unknown): Sighting {
 async function readRollout(
   ref: ObjectRef,
   { cluster, clock }: Ports,
-  { paths, cache }: RolloutScope,
+  { paths, cache, lists }: RolloutScope,
 ): Promise<{ readonly value: Sighting; readonly reading?: RolloutReading }> {
   const readAtMs = clock.now();
   try {
@@ -126,6 +134,7 @@ async function readRollout(
         object,
         ...pods,
         related,
+        owned: await cache.readOwned(object, lists),
         facts: served?.facts ?? NO_FACTS,
         readAtMs,
         source: "fresh",
@@ -151,6 +160,28 @@ async function readPods(
       : [],
   ]);
   return { pods, replicaSets };
+}
+
+async function readWarning(
+  { ref, uid }: Query<"warning">,
+  cluster: ClusterPort,
+  { managers }: RolloutScope,
+): Promise<string> {
+  try {
+    const events = await cluster.list({
+      apiVersion: "v1",
+      kind: "Event",
+      // Events about cluster-scoped objects are kept there.
+      namespace: ref.id.namespace || "default",
+      labelSelector: "",
+      name: "",
+      fieldSelector: `involvedObject.uid=${uid},type=Warning`,
+    });
+    return quoteLastWarning(events, managers);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return `its Events could not be listed (${error.code})`;
+  }
 }
 
 export async function dryRun(

@@ -3,6 +3,7 @@ import { type ObjectKey, objectKey } from "../../core/object/object-id.ts";
 import { manifestAtKey } from "../../core/plan/model/look.ts";
 import type { Question } from "../../core/plan/model/plan.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON, type SlowRequests } from "../runtime/slow-requests.ts";
 import type { Siblings } from "../siblings/siblings.ts";
@@ -30,7 +31,7 @@ export interface QueryParts {
   readonly state: Pick<StateStore, "memberSets" | "current">;
   readonly siblings: Pick<Siblings, "refresh">;
   readonly requests: SlowRequests;
-  readonly cache: Pick<ClusterCache, "relatedOf">;
+  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
 }
 
 /** Answers the planner's queries from the cluster, Git and the other stacks. */
@@ -65,15 +66,25 @@ export class Queries {
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singles = [
       ...(isBatch ? [] : reads),
-      ...ofType(questions, "at-version", "source", "rollout", "pods", "dry-run", "probe"),
+      ...ofType(
+        questions,
+        "at-version",
+        "source",
+        "rollout",
+        "pods",
+        "warning",
+        "dry-run",
+        "probe",
+      ),
     ];
     const slow: ObjectKey[] = [];
     const held = new Set(this.#parts.requests.heldKeys);
     const earlier = ofType(questions, "manifest-at");
     const unanswered = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
+    const lists = new OwnedLists(this.#setup.ports.cluster);
     const askOne = async (query: ClusterQuery): Promise<QueryAnswer | undefined> => {
       const key = objectKey(query.ref.id);
-      const answer = held.has(key) ? undefined : await this.#askCluster(query);
+      const answer = held.has(key) ? undefined : await this.#askCluster(query, lists);
       if (answer === undefined) slow.push(key);
       return answer;
     };
@@ -93,16 +104,18 @@ export class Queries {
     };
   }
 
-  async #askCluster(query: ClusterQuery): Promise<QueryAnswer | undefined> {
-    const { ports } = this.#setup;
+  async #askCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryAnswer | undefined> {
+    const { ports, rules } = this.#setup;
     const key = objectKey(query.ref.id);
     return this.#parts.requests.run({
       keys: [key],
       waitMs: this.#extensions.get(key)?.waitMs,
       send: async () =>
         queryCluster(query, ports, {
-          paths: this.#setup.rules.versionPaths,
+          paths: rules.versionPaths,
           cache: this.#parts.cache,
+          lists,
+          managers: [rules.manager, ...rules.renamedFrom],
         }),
       onLate: (answer, durationMs) => {
         // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.

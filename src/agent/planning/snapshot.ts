@@ -21,6 +21,9 @@ import { Memory } from "./memory.ts";
 /** A rejected dry run is repeated after this time, because its cause, such as a policy, can go away without an event. */
 const REJECTED_MS = 60_000;
 
+/** The Events of a stalled object are read again by the first pass after this time. */
+const WARNING_MS = 300_000;
+
 /** How long an unreadable commit is not asked for again. */
 const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
@@ -36,6 +39,7 @@ type KeyedParts = Pick<
   | "probes"
   | "versions"
   | "pods"
+  | "warnings"
   | "memory"
 >;
 
@@ -50,7 +54,8 @@ export class Snapshot {
   readonly #dryRuns = new Answers<DryRunAnswer>(this.#markChanged);
   readonly #probes = new Answers<ProbeAnswer>(this.#markChanged);
   readonly #versions = new Answers<Sighting>(this.#markChanged);
-  readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions];
+  readonly #warnings = new Answers<string>(this.#markChanged);
+  readonly #answers = [this.#earlier, this.#dryRuns, this.#probes, this.#versions, this.#warnings];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
   readonly #heard = new Map<ObjectKey, Hearing>();
@@ -74,6 +79,7 @@ export class Snapshot {
       probes: this.#probes.values,
       versions: this.#versions.values,
       pods: this.#pods,
+      warnings: this.#warnings.values,
       memory: this.memory.entries,
     };
   }
@@ -128,6 +134,8 @@ export class Snapshot {
         break;
       case "source":
         break;
+      case "warning":
+        return this.#warnings.set(answer, nowMs + WARNING_MS);
       case "at-version":
         return this.#versions.set(answer, answer.value.kind === "unreadable" ? 0 : Infinity);
       case "dry-run":

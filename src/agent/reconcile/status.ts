@@ -26,7 +26,7 @@ interface Parts {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "current" | "suspension">;
   readonly errors: Pick<StackErrors, "list">;
-  readonly cache: Pick<ClusterCache, "kinds" | "findErrors">;
+  readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findLints">;
   readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
@@ -113,7 +113,7 @@ export class StatusTracker {
         ...(source.active?.lints ?? []),
         ...explainUnlistable(look.unlistable.keys()),
         ...stale,
-        ...setup.ports.cluster.findLints(),
+        ...cache.findLints(),
       ],
       leftOut: source.active?.leftOut ?? [],
       suspension: state.suspension,

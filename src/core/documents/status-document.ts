@@ -67,6 +67,8 @@ const condition = z.object({
     "Drifted",
     "Contested",
     "HealthUnknown",
+    /** What the rollout of a custom resource waits for. */
+    "Waiting",
     "NothingRuns",
     "VersionOverridden",
     /** Held objects wait for each other in a circle. */

@@ -8,6 +8,7 @@ import type { JsonObject } from "../object/json.ts";
 import { uidOf } from "../object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../object/object-id.ts";
 import { noteRestart, paceRules } from "../restart/rate-limit.ts";
+import { expectReaction } from "../rollout/owned/reaction.ts";
 import type { StepResult } from "../status/summary.ts";
 import { ownedDigest } from "./drift/detection.ts";
 import {
@@ -166,6 +167,7 @@ function learnStep(
   if (outcome.kind !== "written" || outcome.object === undefined) return learned;
   // Values are as they were, and what is owned is not: it is verified at the next look.
   if (step.why === "release") return { ...learned, verified: undefined };
+  const reaction = expectReaction(look.readings.get(objectKey(step.ref.id)), outcome.object);
   return {
     ...learned,
     verified:
@@ -176,7 +178,7 @@ function learnStep(
     appliedRevision: step.revision,
     appliedDigest: appliedDigestOf(step.intent),
     refused: undefined,
-    progress: undefined,
+    progress: reaction && { fingerprint: "", sinceMs: look.nowMs, reaction },
     sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : learned.sourcesChangedAtMs,
   };
 }

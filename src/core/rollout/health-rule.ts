@@ -18,6 +18,8 @@ export interface HealthRule {
   readonly failed?: Expression | undefined;
   /** By default, required if the CRD declares the field. */
   readonly observedGeneration?: HealthEntry["observedGeneration"] | undefined;
+  /** By default a custom resource is rolled out only when the workloads and pods that it owns are. */
+  readonly workloads?: "required" | "ignored" | undefined;
 }
 
 /** Finds the rule for a `Kind.group`. */
@@ -31,6 +33,7 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
     entries
       .filter(
         (each) =>
+          "workloads" in each ||
           (each.ready ?? each.progressing ?? each.failed ?? each.observedGeneration) !== undefined,
       )
       .map((each) => [each.kind, each]),

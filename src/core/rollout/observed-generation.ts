@@ -1,3 +1,4 @@
+import { rolloutFactsOf } from "../catalogue/rollouts.ts";
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../object/kind-family.ts";
 import { generationOf, idOf } from "../object/live-object.ts";
@@ -5,6 +6,7 @@ import { kindKey } from "../object/object-id.ts";
 import { findCatalogueRule } from "./health-rule.ts";
 import type { RolloutReading } from "./reading.ts";
 import { conditionOf } from "./status.ts";
+import { findWriteTime } from "./write-times.ts";
 
 /**
  * Whether the controller has seen the generation of this same read. Where a kind must say so, an absent
@@ -24,6 +26,17 @@ export function isObserved(reading: RolloutReading): boolean {
   const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
   const isCurrent = observed === undefined ? isAbsent && !isRequired : observed >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
+}
+
+/**
+ * Whether a failure in a status with an old `observedGeneration` may be about the present spec, because the operator
+ * advances that field only when it succeeds. It is not if the status is older than the spec.
+ */
+export function mayFailAtPresentSpec(object: JsonObject): boolean {
+  if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
+  // Such an operator does not write the same failure again.
+  if (rolloutFactsOf(object).observesOnlySuccess === true) return true;
+  return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
 
 /** Kubernetes' own kinds whose controllers always say what they have observed. */

@@ -35,6 +35,10 @@ export interface Party {
   readonly isDone?: boolean | undefined;
   /** Why a hook has not completed its current run, whatever its live object says. */
   readonly hookVerdict?: Verdict | undefined;
+  /** Why its operator cannot have rolled out a recent change yet, however ready it looks. */
+  readonly lag?: Verdict | undefined;
+  /** If it reports a failure, that is too recent to count: its operator may still retry. */
+  readonly mayRecover?: boolean | undefined;
   /** The uid is another one than when we last applied it: recreated by somebody. */
   readonly isRecreated: boolean;
   /** Live values at paths of our intent differ from it (foreign change not reverted yet). */

@@ -15,6 +15,18 @@ export interface KindFacts {
     | undefined;
 }
 
+/** What a custom resource runs. */
+export interface Owned {
+  /** The workloads and pods that it owns at any depth, and the custom resources in between. */
+  readonly objects: readonly JsonObject[];
+  /** The workload from which it takes its pod template. */
+  readonly templateSource: JsonObject | undefined;
+  /** Some kind of workload could not be listed. */
+  readonly isPartial: boolean;
+  /** Why, unless a permission is missing. That would not end by waiting, so it holds nothing. */
+  readonly unreadable: string | undefined;
+}
+
 /** All that one read says about how far one object is rolled out. */
 export interface RolloutReading {
   /** The live object, with status. */
@@ -25,6 +37,8 @@ export interface RolloutReading {
   readonly replicaSets: readonly JsonObject[];
   /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
   readonly related?: readonly JsonObject[] | undefined;
+  /** Absent for a built-in kind, and for a custom resource that runs nothing. */
+  readonly owned?: Owned | undefined;
   readonly facts: KindFacts;
   /** What the user's config says of the kind's health. */
   readonly rule?: HealthRule | undefined;

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { onTestFinished } from "vitest";
+import { OwnedLists } from "../../../src/agent/cache/owned-lists.ts";
 import { queryCluster } from "../../../src/agent/planning/cluster-queries.ts";
 import { type JsonObject, textAt } from "../../../src/core/object/json.ts";
 import { idOf } from "../../../src/core/object/live-object.ts";
@@ -111,7 +112,15 @@ async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> 
   const answer = await queryCluster(
     { ask: "rollout", ref },
     { cluster, clock: SYSTEM_CLOCK },
-    { paths, cache: { relatedOf: (_, live) => findRelated(live, paths, false) } },
+    {
+      paths,
+      cache: {
+        relatedOf: (_, live) => findRelated(live, paths, false),
+        readOwned: async () => undefined,
+      },
+      lists: new OwnedLists(cluster),
+      managers: [],
+    },
   );
   const reading = answer.ask === "object" ? answer.reading : undefined;
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));

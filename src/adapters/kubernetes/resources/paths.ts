@@ -41,10 +41,11 @@ export function pathOf(kind: DiscoveredKind, { id }: ObjectRef): string {
 }
 
 /** The query that narrows a list or watch to a selection. */
-export function selectionQuery({ labelSelector, name }: Selection): Record<string, string> {
+export function selectionQuery(selection: Selection): Record<string, string> {
+  const { labelSelector, name, fieldSelector = name && `metadata.name=${name}` } = selection;
   return {
     ...(labelSelector === "" ? {} : { labelSelector }),
-    ...(name === "" ? {} : { fieldSelector: `metadata.name=${name}` }),
+    ...(fieldSelector === "" ? {} : { fieldSelector }),
   };
 }
 

@@ -16,7 +16,7 @@ export function keepItem(item: JsonObject, selection: Selection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
   const isOneOfMany = labelSelector === "" && name === "";
   if (isOneOfMany && kind === "Pod" && apiVersion === "v1") return trimPod(item);
-  if (isOneOfMany && kind === "ReplicaSet" && apiVersion === "apps/v1") {
+  if (isOneOfMany && apiVersion === "apps/v1") {
     return { apiVersion, kind, ...item, metadata: pick(objectAt(item, "metadata"), METADATA) };
   }
   // Items of a built-in kind's list do not say what they are.
@@ -88,7 +88,11 @@ export function trimPod(pod: JsonObject): JsonObject {
     apiVersion: "v1",
     kind: "Pod",
     metadata: pick(objectAt(pod, "metadata"), METADATA),
-    spec: { containers, ...(initContainers.length === 0 ? {} : { initContainers }) },
+    spec: {
+      containers,
+      ...(initContainers.length === 0 ? {} : { initContainers }),
+      ...pick(objectAt(pod, "spec"), ["restartPolicy"]),
+    },
     status: pick(objectAt(pod, "status"), STATUS),
   };
 }

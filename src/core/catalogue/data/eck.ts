@@ -101,10 +101,11 @@ export const ECK: Integration = {
       progressing: `status.phase == "ApplyingChanges"`,
       failed: `status.phase in ["Invalid", "Error"]`,
     },
+    // These kinds have no phase. One that runs a Deployment stays green while its old pods serve.
     {
       kind: "*.k8s.elastic.co",
       ready: `status.health == "green"`,
-      progressing: `status.phase != "Ready"`,
+      progressing: "status.availableNodes < status.count",
     },
   ],
   associations: [

@@ -24,6 +24,7 @@ export const RABBITMQ: Integration = {
     "https://github.com/rabbitmq/cluster-operator/tree/HEAD/config/crd/bases",
     "https://github.com/rabbitmq/messaging-topology-operator/tree/HEAD/config/crd/bases",
     "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/reconcile_scale_zero.go",
+    "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/reconcile_tls.go",
     "https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/resource/statefulset.go",
   ],
   health: [
@@ -32,7 +33,7 @@ export const RABBITMQ: Integration = {
       version: { declared: "spec.image", container: "rabbitmq" },
       ready: "condition(AllReplicasReady) && condition(ReconcileSuccess)",
       progressing: "!condition(ClusterAvailable)",
-      failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "Error"]`,
+      failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "UnsupportedOperation", "TLSError", "Error"]`,
     },
     // All errors have one reason, also that of a virtual host that does not exist yet.
     {

@@ -68,9 +68,14 @@ export function findHealthFaults(stack: Json, index: number): readonly Conflict[
 }
 
 function findEntryFaults(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
-  const isSaid = ["ready", "progressing", "failed", "observedGeneration", "version"].some(
-    (key) => valueAt(entry, key) !== undefined,
-  );
+  const isSaid = [
+    "ready",
+    "progressing",
+    "failed",
+    "observedGeneration",
+    "workloads",
+    "version",
+  ].some((key) => valueAt(entry, key) !== undefined);
   if (!isSaid) return [conflictAt(path, "defines no health check", "ready, failed or version")];
   const hasVersion = valueAt(entry, "version") !== undefined;
   if (hasVersion && kind.includes("*")) {

@@ -159,6 +159,7 @@ const health = section({
   progressing: text(checkExpression).optional(),
   failed: text(checkExpression).optional(),
   observedGeneration: z.enum(["required", "optional", "ignored"]).optional(),
+  workloads: z.enum(["required", "ignored"]).optional(),
   version: section({
     declared: text(checkFieldPath),
     running: text(checkFieldPath).optional(),

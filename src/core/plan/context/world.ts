@@ -12,8 +12,10 @@ import {
 } from "../../object/object-id.ts";
 import type { Sighting } from "../../object/sighting.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
+import { findAwaitedReaction } from "../../rollout/owned/reaction.ts";
+import { findTemplateSource } from "../../rollout/owned/template-source.ts";
 import type { Party } from "../../rollout/party.ts";
-import type { Verdict } from "../../rollout/verdict.ts";
+import { type Verdict, waiting } from "../../rollout/verdict.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import { isLeftToOthers, type ObjectCase } from "../desired/object-case.ts";
@@ -95,18 +97,43 @@ export function findParty(world: World, id: ObjectId): Party {
   const isLeft = item !== undefined && isLeftToOthers(item);
   const { memos } = world.look;
   const isSettled = isSettledByOthers(item, memos);
+  const seen = findReading(world, key);
+  const change = isSettled ? "none" : findChange(item, plan);
+  const ofTemplate = findTemplateChange(world, seen.reading);
   return {
     id,
     memos,
-    ...findReading(world, key),
+    ...seen,
     intent: isLeft ? undefined : item?.wanted.expected,
-    change: isSettled ? "none" : findChange(item, plan),
+    change: change === "none" && ofTemplate === "pending" ? ofTemplate : change,
+    lag: ofTemplate === "sent" ? NEW_TEMPLATE : findLag(item, seen.reading, world.look),
     isRecreated: item?.isRecreated === true,
     isDone: item?.ended === "complete",
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? UNDECIDED : describeDecided(world, plan)),
     ...(isLeft || isSettled ? { isDrifted: false } : {}),
   };
+}
+
+const NEW_TEMPLATE = waiting("RollingOut", "its pod template changed just now; not observed yet");
+const NO_REACTION = waiting("RollingOut", "its operator has not updated its workloads yet");
+
+/** A change of the workload that lends a custom resource its template. One that is decided later may itself wait for the resource. */
+function findTemplateChange(world: World, reading: Party["reading"]): Party["change"] {
+  const source = reading?.owned === undefined ? undefined : findTemplateSource(reading.object);
+  const plan = source && world.decided.get(source);
+  if (source === undefined || plan === undefined) return "none";
+  const item = world.cases.get(source);
+  return isSettledByOthers(item, world.look.memos) ? "none" : findChange(item, plan);
+}
+
+function findLag(
+  item: ObjectCase | undefined,
+  reading: Party["reading"],
+  look: Look,
+): Party["lag"] {
+  const expected = item?.memory.progress?.reaction;
+  return reading && findAwaitedReaction(expected, reading, look.nowMs) && NO_REACTION;
 }
 
 type Seen = Pick<Party, "sighting" | "reading" | "denial">;
@@ -147,7 +174,14 @@ function findSiblingReading(look: Look, key: ObjectKey): Party["reading"] {
 
 type Decided = Pick<
   Party,
-  "planned" | "isLeaving" | "isHeldBelow" | "isDrifted" | "refusal" | "isRefusedInGit" | "stall"
+  | "planned"
+  | "isLeaving"
+  | "isHeldBelow"
+  | "isDrifted"
+  | "refusal"
+  | "isRefusedInGit"
+  | "stall"
+  | "mayRecover"
 >;
 
 const UNDECIDED: Decided = { isDrifted: false, refusal: undefined, stall: undefined };
@@ -165,6 +199,7 @@ function describeDecided(world: World, plan: ObjectPlan): Decided {
     refusal: plan.refusal?.message,
     isRefusedInGit: plan.refusal?.code === "refused-component",
     stall: plan.phase === "Stalled" ? stall : undefined,
+    mayRecover: plan.phase === "ApplyingChanges",
   };
 }
 

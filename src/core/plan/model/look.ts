@@ -24,6 +24,7 @@ import type { RestartPace } from "../../restart/rate-limit.ts";
 import type { RestartRules } from "../../restart/rules.ts";
 import type { SourceView } from "../../restart/source-view.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
+import type { AwaitedReaction } from "../../rollout/owned/reaction.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalReading } from "../../rollout/versions/external.ts";
@@ -129,6 +130,8 @@ export interface Look {
   readonly pods?: ReadonlyMap<string, ListedPods>;
   /** By orphan, the user that an earlier pass found and that is still there. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
+  /** Answers to `warning`, by its key: the quoted Event, or empty. Without the field no Events are read. */
+  readonly warnings?: ReadonlyMap<string, string>;
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
@@ -255,7 +258,15 @@ export interface ObjectMemory {
       }
     | undefined;
   /** Fingerprint of the rollout when it last moved, for the progress deadline. */
-  readonly progress: { readonly fingerprint: string; readonly sinceMs: number } | undefined;
+  readonly progress:
+    | {
+        readonly fingerprint: string;
+        readonly sinceMs: number;
+        /** When the failure that it reports counts, if it lasts. */
+        readonly failsAtMs?: number;
+        readonly reaction?: AwaitedReaction;
+      }
+    | undefined;
   /** Of a Job: how it ended at an intent. */
   readonly ended: JobEnd | undefined;
   /** What its annotation in Git said of its mode when Git last had it; `undefined`: nobody knows. */

@@ -34,6 +34,8 @@ export type Question =
   | { readonly ask: "rollout"; readonly ref: ObjectRef }
   /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
   | { readonly ask: "pods"; readonly ref: ObjectRef; readonly key: string }
+  /** The last Warning Event about a stalled custom resource. */
+  | { readonly ask: "warning"; readonly ref: ObjectRef; readonly key: string; readonly uid: string }
   /** A dry-run apply of the intent onto what is live. */
   | {
       readonly ask: "dry-run";

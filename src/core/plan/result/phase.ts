@@ -1,18 +1,20 @@
 import type { Phase } from "../../documents/status-document.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { kindKey } from "../../object/object-id.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { assessProgress } from "../../rollout/health/progress.ts";
-import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import { findAwaitedReaction } from "../../rollout/owned/reaction.ts";
 import type { RolloutReading } from "../../rollout/reading.ts";
 import { hasStatus } from "../../rollout/status.ts";
-import type { StallCause, Verdict } from "../../rollout/verdict.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
 import { assessAsItIs, type World } from "../context/world.ts";
 import { isSettledByOthers } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
-import type { ObjectMemory } from "../model/look.ts";
+import type { Look, ObjectMemory } from "../model/look.ts";
 import { type Condition, isOfNoChange } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
+import { explainStall, findFailureTime, type Unready } from "./stall.ts";
 
 /** How long a kind that never writes status stays `ApplyingChanges` before it counts as `Ready` with `HealthUnknown`. */
 const HEALTH_GRACE_MS = 60_000;
@@ -73,10 +75,8 @@ export function phaseOfRollout(
   if (verdict.kind === "ok") {
     return still(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
-  const fingerprint = assessProgress(reading, { paths: rules.versionPaths, trust: "status" });
-  const known = item.memory.progress;
-  const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
-  const progress = { fingerprint, sinceMs };
+  const progress = trackProgress(item.memory.progress, { verdict, reading }, world.look);
+  const { sinceMs, failsAtMs, reaction } = progress;
   if (isHealthUnknown(reading)) {
     const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;
     if (nowMs < graceEndsAtMs) {
@@ -85,17 +85,43 @@ export function phaseOfRollout(
     const message = hasStatus(reading.object) ? verdict.message : NO_CONTROLLER;
     return { ...still("Ready"), progress, conditions: [{ type: "HealthUnknown", message }] };
   }
-  const deadlineMs = sinceMs + rules.progressDeadlineMs;
-  const isStalled = verdict.kind === "failed" || nowMs >= deadlineMs;
-  return isStalled
-    ? { ...still("Stalled"), progress, cause: causeOf(verdict, reading) }
-    : { ...still("ApplyingChanges"), progress, lookAgainAtMs: deadlineMs };
+  const deadlineMs = Math.min(sinceMs + rules.progressDeadlineMs, failsAtMs ?? Infinity);
+  if (nowMs >= deadlineMs) {
+    const cause = explainStall(
+      item,
+      { verdict: describeSilence(verdict, reading), reading },
+      world,
+    );
+    return { ...still("Stalled"), progress, cause };
+  }
+  return {
+    ...still("ApplyingChanges"),
+    progress,
+    conditions: isBuiltInKind(reading.object)
+      ? []
+      : [{ type: "Waiting", message: verdict.message }],
+    lookAgainAtMs: Math.min(deadlineMs, reaction?.untilMs ?? Infinity),
+  };
 }
 
-function causeOf(verdict: Exclude<Verdict, { kind: "ok" }>, reading: RolloutReading): StallCause {
-  const found = findStallCause(reading);
-  if (found !== undefined) return found;
-  if (verdict.kind === "failed" && verdict.cause !== undefined) return verdict.cause;
-  const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
-  return { pod: "", reason, message: verdict.message };
+function trackProgress(
+  known: ObjectMemory["progress"],
+  { verdict, reading }: { readonly verdict: Unready; readonly reading: RolloutReading },
+  { nowMs, rules }: Look,
+): NonNullable<ObjectMemory["progress"]> {
+  const fingerprint = assessProgress(reading, { paths: rules.versionPaths, trust: "status" });
+  const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
+  const failsAtMs = findFailureTime(verdict, reading, { knownMs: known?.failsAtMs, nowMs });
+  const reaction = findAwaitedReaction(known?.reaction, reading, nowMs);
+  return {
+    fingerprint,
+    sinceMs,
+    ...(failsAtMs !== undefined && { failsAtMs }),
+    ...(reaction !== undefined && { reaction }),
+  };
+}
+
+function describeSilence(verdict: Unready, { object, owned }: RolloutReading): Unready {
+  const isSilent = !isBuiltInKind(object) && !hasStatus(object) && owned?.objects[0] === undefined;
+  return isSilent ? { ...verdict, message: NO_CONTROLLER } : verdict;
 }

@@ -50,8 +50,10 @@ export function gateOfVerdict(
       return OPEN;
     case "waiting":
       return shutGate(edge, party, { reason: verdict.reason, want, have: verdict.message });
-    case "failed":
-      return shutGate(edge, party, { reason: "Stalled", want, have: verdict.message });
+    case "failed": {
+      const reason = party.mayRecover === true ? "NotReady" : "Stalled";
+      return shutGate(edge, party, { reason, want, have: verdict.message });
+    }
   }
 }
 

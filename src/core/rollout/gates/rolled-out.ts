@@ -64,7 +64,8 @@ export function assessReady(party: Party): Verdict {
   if (party.isDrifted) {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
-  return withRecreation(party, party.memos.call(assessHealth, party.reading));
+  const health = party.memos.call(assessHealth, party.reading);
+  return withRecreation(party, health.kind === "ok" ? (party.lag ?? OK) : health);
 }
 
 /**

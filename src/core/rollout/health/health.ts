@@ -1,4 +1,7 @@
 import { pathText } from "../../base/text.ts";
+import { formatTime } from "../../base/time.ts";
+import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
+import { compileExpression } from "../../catalogue/schema/entries.ts";
 import { describeCause, describeFields } from "../../expression/description.ts";
 import {
   evaluateExpression,
@@ -17,23 +20,68 @@ import {
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
-import { isObserved, notObservedText } from "../observed-generation.ts";
+import { isObserved, mayFailAtPresentSpec, notObservedText } from "../observed-generation.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import { findWriteTime } from "../write-times.ts";
 import { assessByConventions, readSigns } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
+import { assessOwned } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
  * Whether an object is as ready as its own controller can make it, by one read: the generic checks first, then the
- * strict rule of its kind. Says nothing about versions.
+ * strict rule of its kind, and for a custom resource also what it runs. Says nothing about versions.
  *
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules that ours tighten
  */
 export function assessHealth(reading: RolloutReading): Verdict {
   const generic = assessGeneric(reading);
-  return generic.kind === "ok" ? withCause(reading, assessKind(reading)) : generic;
+  if (isBuiltInKind(reading.object)) {
+    return generic.kind === "ok" ? withCause(reading, assessKind(reading)) : generic;
+  }
+  if (isTerminating(reading.object)) return generic;
+  const owned = assessOwned(reading, assessHealth);
+  const reported = generic.kind === "ok" ? withPause(reading, assessKind(reading)) : generic;
+  return combine(isObserved(reading) ? reported : withFailure(reading, reported, owned), owned);
+}
+
+/** The worse of what the operator reports and what its workloads show, with the words of both. */
+function combine(reported: Verdict, owned: Verdict): Verdict {
+  if (reported.kind === "ok" || owned.kind === "ok") return firstShut([reported, owned]);
+  const message = `${reported.message}; ${owned.message}`;
+  return { ...(owned.kind === "failed" ? owned : reported), message };
+}
+
+/** An old generation does not hide a failure. While the workloads roll, the operator is at work and the failure is past. */
+function withFailure(reading: RolloutReading, unobserved: Verdict, owned: Verdict): Verdict {
+  const { object } = reading;
+  if (unobserved.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
+    return unobserved;
+  }
+  const verdict = firstShut([assessStalled(object), assessKind(reading)]);
+  if (verdict.kind !== "failed") return unobserved;
+  if (owned.kind === "ok" && mayFailAtPresentSpec(object)) return verdict;
+  const writtenAtMs = findWriteTime(object, "status");
+  if (writtenAtMs === undefined) return unobserved;
+  const earlier = `status of ${formatTime(writtenAtMs)}: ${verdict.message}`;
+  return { ...unobserved, message: `${unobserved.message}; ${earlier}` };
+}
+
+function withPause({ object }: RolloutReading, verdict: Verdict): Verdict {
+  if (verdict.kind !== "waiting") return verdict;
+  const { pause } = rolloutFactsOf(object);
+  const when = compileExpression(pause?.when);
+  return when !== undefined && evaluateExpression(when, object) === "true"
+    ? { ...verdict, message: `${verdict.message}; ${pause?.message}` }
+    : verdict;
+}
+
+function assessStalled(object: JsonObject): Verdict {
+  return conditionStatus(object, "Stalled") === "True"
+    ? failed(conditionText(object, "Stalled"))
+    : OK;
 }
 
 function assessGeneric(reading: RolloutReading): Verdict {
@@ -44,7 +92,7 @@ function assessGeneric(reading: RolloutReading): Verdict {
     conditionStatus(object, "Reconciling") === "True"
       ? waiting("RollingOut", conditionText(object, "Reconciling"))
       : OK,
-    conditionStatus(object, "Stalled") === "True" ? failed(conditionText(object, "Stalled")) : OK,
+    assessStalled(object),
   ]);
 }
 
@@ -79,7 +127,7 @@ function withCause(reading: RolloutReading, verdict: Verdict): Verdict {
 
 /**
  * Whether a custom resource should report its health and says nothing about it, good or bad. It opens no gate, and
- * gets the condition `HealthUnknown` after a while.
+ * gets the condition `HealthUnknown` after a while. A kind in the catalogue is known to report, so it stalls instead.
  */
 export function isHealthUnknown(reading: RolloutReading): boolean {
   const { object, rule } = reading;
@@ -87,9 +135,9 @@ export function isHealthUnknown(reading: RolloutReading): boolean {
   if (findMalformedField(object) !== undefined) return false;
   const verdict = assessHealth(reading);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
-  if (!hasStatus(object)) return true;
-  const hasRule = findCatalogueRule(object)?.ready !== undefined;
-  return !hasRule && verdict.reason === "NotReady" && readSigns(reading).length === 0;
+  if (findCatalogueRule(object)?.ready !== undefined) return false;
+  if (assessOwned(reading, assessHealth).kind !== "ok") return false;
+  return !hasStatus(object) || (verdict.reason === "NotReady" && readSigns(reading).length === 0);
 }
 
 type Clause = "failed" | "progressing" | "ready";

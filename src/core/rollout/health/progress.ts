@@ -2,6 +2,7 @@ import { describeProgress } from "../../expression/description.ts";
 import { canonicalText, objectAt, valueAt } from "../../object/json.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { isTerminating } from "../../object/live-object.ts";
+import { findWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionsOf } from "../status.ts";
@@ -50,6 +51,9 @@ export function assessProgress(reading: RolloutReading, options: VersionOptions)
       ? []
       : findStateFields(objectAt(object, "status") ?? {}).map(({ text }) => text),
     versions: readVersions(reading, options).running,
+    workloads: findWorkloads(reading)
+      .map((each) => assessProgress(each, options))
+      .toSorted(),
     pods: [
       updated.length,
       updatedToStay,

@@ -1,9 +1,10 @@
 import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
+import { findWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions, presentReplicaSet } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
-import { conditionOf, conditionStatus } from "../status.ts";
+import { conditionOf, conditionStatus, conditionText } from "../status.ts";
 import type { StallCause } from "../verdict.ts";
 
 /** Reasons of a waiting container that do not go away by waiting. */
@@ -25,7 +26,7 @@ const STUCK_CONTAINER: ReadonlySet<string> = new Set([
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#failed-deployment
  */
 export function findStallCause(reading: RolloutReading): StallCause | undefined {
-  if (workloadFamilyOf(reading.object) === undefined) return undefined;
+  if (workloadFamilyOf(reading.object) === undefined) return findOwnedCause(reading);
   const pods = findPodRevisions(reading).updated;
   return (
     pods.flatMap((pod) => stuckContainerOf(pod) ?? [])[0] ??
@@ -33,6 +34,17 @@ export function findStallCause(reading: RolloutReading): StallCause | undefined 
     creationFailureOf(presentReplicaSet(reading)) ??
     creationFailureOf(reading.object)
   );
+}
+
+/** The status of a custom resource names no pod, so one that is merely not ready is worth naming too. */
+function findOwnedCause(reading: RolloutReading): StallCause | undefined {
+  const workloads = findWorkloads(reading);
+  const causes = workloads.flatMap((each) => findStallCause(each) ?? []);
+  if (causes.length > 0) return causes.find(isFailFast) ?? causes[0];
+  const pod = workloads
+    .flatMap((each) => findPodRevisions(each).updated)
+    .find((each) => conditionStatus(each, "Ready") !== "True");
+  return pod && { pod: idOf(pod).name, reason: "NotReady", message: conditionText(pod, "Ready") };
 }
 
 /** Whether the cause is worth failing at once, without waiting for the deadline. */

@@ -1,8 +1,9 @@
 import { isVersionInPods, type VersionPaths, versionRuleOf } from "../../graph/declared-version.ts";
 import { claimNameOf, claimTemplatesOf, findPodOfClaim } from "../../object/claim-templates.ts";
-import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
+import { type JsonObject, textAt } from "../../object/json.ts";
 import { idOf, uidOf } from "../../object/live-object.ts";
-import { kindKey } from "../../object/object-id.ts";
+import { kindKey, objectKey } from "../../object/object-id.ts";
+import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
 /** Other objects that are needed to judge one object. */
 export interface Related {
@@ -19,10 +20,7 @@ export interface Related {
   readonly pick: (objects: readonly JsonObject[]) => readonly JsonObject[];
 }
 
-/** Owners come before what they own. Jobs are left out, because their pods are not part of a rollout. */
-const OWNED_KINDS = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Pod"];
-
-/** @param isVersionGated Pods are only traced for the objects of `findVersionGated`, because that reads a whole namespace. */
+/** @param isVersionGated Only for the objects of `findVersionGated` do pods tell the version: another's image tag need not match its spec. */
 export function findRelated(
   object: JsonObject,
   paths: VersionPaths,
@@ -41,12 +39,7 @@ export function findRelated(
   const isTraced = isVersionGated && id.namespace !== "" && isVersionInPods(object, paths);
   if (!isTraced || versionRuleOf(object, paths).podLabel !== undefined) return undefined;
   return {
-    sources: OWNED_KINDS.map((kind) => ({
-      apiVersion: kind === "Pod" ? "v1" : "apps/v1",
-      kind,
-      namespace: id.namespace,
-      name: "",
-    })),
+    sources: OWNED_KINDS.map((kind) => ({ ...kind, namespace: id.namespace, name: "" })),
     pick: (objects) => tracePods(object, objects),
   };
 }
@@ -71,24 +64,7 @@ function relatedToClaims(set: JsonObject): Related {
 }
 
 function tracePods(root: JsonObject, objects: readonly JsonObject[]): readonly JsonObject[] {
-  const uids = new Set([uidOf(root)]);
-  const deployments = new Set<string>();
-  // A ReplicaSet can be deleted while its last pods still terminate. Its name tells the Deployment.
-  function isOwn(owner: Json): boolean {
-    const name = textAt(owner, "name") ?? "";
-    return (
-      uids.has(textAt(owner, "uid") ?? "") ||
-      (textAt(owner, "kind") === "ReplicaSet" &&
-        deployments.has(name.slice(0, name.lastIndexOf("-"))))
-    );
-  }
-  const pods: JsonObject[] = [];
-  for (const object of objects) {
-    if (!listAt(object, "metadata", "ownerReferences").some(isOwn)) continue;
-    const { kind, name } = idOf(object);
-    if (kind === "Pod") pods.push(object);
-    else uids.add(uidOf(object));
-    if (kind === "Deployment") deployments.add(name);
-  }
-  return pods;
+  const index = new OwnerIndex();
+  for (const each of objects) index.set(objectKey(idOf(each)), each);
+  return index.findDescendants(uidOf(root)).filter((each) => each["kind"] === "Pod");
 }

@@ -194,6 +194,28 @@ describe("choosePhase, by the rollout", () => {
     expect(phaseOf({ reading: healthy, memory }).progress).toBeUndefined();
   });
 
+  test("a failure that an operator reports counts after ten seconds", () => {
+    const reading = readingOf(liveObject("Boat.sea.example/shop/x", "status: {phase: Failed}"));
+    const first = phaseOf({ reading });
+    expect(brief(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
+    function after(durationMs: number): string {
+      const progress = { fingerprint: "", sinceMs: 0, failsAtMs: NOW_MS + 10_000 - durationMs };
+      return phaseOf({ reading, memory: { progress } }).phase;
+    }
+    expect([after(9_999), after(10_000)]).toEqual(["ApplyingChanges", "Stalled"]);
+  });
+
+  test.each([
+    [10, "ApplyingChanges"],
+    [11, "Stalled"],
+  ])("a failure that was written %i s before the first pass: %s", (seconds, phase) => {
+    const time = new Date(NOW_MS - seconds * 1_000).toISOString();
+    const members = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
+    expect(
+      phaseOf({ reading: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
+    ).toBe(phase);
+  });
+
   test("the deadline is the stack's", () => {
     const { lookAgainAtMs } = phaseOf({ reading: rolling });
     expect(lookAgainAtMs).toBe(NOW_MS + DEADLINE_MS);

@@ -111,6 +111,8 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Elasticsearch.elasticsearch.k8s.elastic.co/n/x | {status: {phase: ApplyingChanges, health: green}} | Current | RollingOut: phase ApplyingChanges
     Elasticsearch.elasticsearch.k8s.elastic.co/n/x | {status: {phase: Invalid}} | Current | failed: phase Invalid
     Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green}} | = | ok
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, count: 2, availableNodes: 2}} | = | ok
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, count: 3, availableNodes: 2}} | Current | RollingOut: status.availableNodes is 2, status.count is 3
     Kibana.kibana.k8s.elastic.co/n/x | {status: {}} | Current | NotReady: it has no status yet
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "True"}]}} | = | ok
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "Unknown", message: wait}]}} | = | NotReady: Ready is Unknown: wait

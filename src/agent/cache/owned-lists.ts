@@ -1,0 +1,108 @@
+import { ClusterError } from "../../core/base/errors.ts";
+import { haveSameItems } from "../../core/base/memoize.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import { isBuiltInKind } from "../../core/object/kind-family.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../core/object/live-object.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import { findTemplateSource } from "../../core/rollout/owned/template-source.ts";
+import { OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
+import type { Owned, RolloutReading } from "../../core/rollout/reading.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+
+export interface ListFailure {
+  readonly selection: Selection;
+  readonly reason: string;
+  readonly isForbidden: boolean;
+}
+
+interface Listed {
+  readonly index: OwnerIndex;
+  readonly failures: readonly ListFailure[];
+}
+
+/** Fresh lists of what custom resources own. The resources of one round of queries share the lists of their namespace. */
+export class OwnedLists {
+  readonly #cluster: Pick<ClusterPort, "list">;
+  readonly #lists = new Map<string, Promise<Listed>>();
+
+  constructor(cluster: Pick<ClusterPort, "list">) {
+    this.#cluster = cluster;
+  }
+
+  /**
+   * @param object Freshly read.
+   * @param cached The reading from before this round.
+   */
+  async read(
+    object: JsonObject,
+    selections: readonly Selection[],
+    cached: RolloutReading | undefined,
+  ): Promise<Owned | undefined> {
+    const key = [...new Set(selections.map(({ namespace }) => namespace))].join();
+    // An operator updates its workloads before its status, so the lists must not be older than the status.
+    const isKnown = cached && resourceVersionOf(cached.object) === resourceVersionOf(object);
+    const listed = (isKnown ? this.#lists.get(key) : undefined) ?? this.#list(selections);
+    this.#lists.set(key, listed);
+    const { index, failures } = await listed;
+    const source = findTemplateSource(object);
+    const template = source && (index.get(source) ?? cached?.owned?.templateSource);
+    return describeOwned(index.findDescendants(uidOf(object)), failures, template);
+  }
+
+  async #list(selections: readonly Selection[]): Promise<Listed> {
+    const index = new OwnerIndex();
+    const failures = await Promise.all(
+      selections.map(async (selection): Promise<readonly ListFailure[]> => {
+        try {
+          for (const each of await this.#cluster.list(selection)) {
+            index.set(objectKey(idOf(each)), each);
+          }
+          return [];
+        } catch (error) {
+          if (!(error instanceof ClusterError)) throw error;
+          if (error.code === "unknown-kind") return [];
+          return [{ selection, reason: error.message, isForbidden: error.code === "forbidden" }];
+        }
+      }),
+    );
+    return { index, failures: failures.flat() };
+  }
+}
+
+/** `undefined` for a resource that is known to run nothing, which most do. */
+export function describeOwned(
+  descendants: readonly JsonObject[],
+  failures: readonly ListFailure[],
+  templateSource: JsonObject | undefined,
+): Owned | undefined {
+  // A custom kind that cannot be listed may have nothing to do with this resource.
+  const own = failures.filter(({ selection: { apiVersion, kind } }) =>
+    isBuiltInKind({ apiVersion, kind }),
+  );
+  if (descendants.length + own.length === 0 && templateSource === undefined) return undefined;
+  const missing = new Set(own.map(({ selection }) => `${selection.kind} ${selection.namespace}`));
+  return {
+    objects: descendants.filter((each) => canBeJudged(each, missing)),
+    templateSource,
+    isPartial: own.length > 0,
+    unreadable: own.find(({ isForbidden }) => !isForbidden)?.reason,
+  };
+}
+
+/** A workload whose pods cannot be seen would never count as rolled out. */
+function canBeJudged(object: JsonObject, missing: ReadonlySet<string>): boolean {
+  const { kind, namespace } = idOf(object);
+  return (
+    !missing.has(`Pod ${namespace}`) &&
+    (kind !== "Deployment" || !missing.has(`ReplicaSet ${namespace}`))
+  );
+}
+
+export function isSameOwned(a: Owned | undefined, b: Owned | undefined): boolean {
+  return (
+    a?.templateSource === b?.templateSource &&
+    a?.isPartial === b?.isPartial &&
+    a?.unreadable === b?.unreadable &&
+    haveSameItems(a?.objects ?? [], b?.objects ?? [])
+  );
+}

@@ -1,0 +1,287 @@
+import { Index, put, uniqueBy } from "../../core/base/collections.ts";
+import { ClusterError } from "../../core/base/errors.ts";
+import { groupBy } from "../../core/base/group-by.ts";
+import { haveSameItems } from "../../core/base/memoize.ts";
+import type { Lint } from "../../core/manifest/manifest.ts";
+import { type JsonObject, listAt } from "../../core/object/json.ts";
+import { idOf, uidOf } from "../../core/object/live-object.ts";
+import { groupOf, type ObjectKey } from "../../core/object/object-id.ts";
+import { findTemplateSource } from "../../core/rollout/owned/template-source.ts";
+import { OWNED_KINDS, OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
+import type { Owned } from "../../core/rollout/reading.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import { isForbidden } from "../access/fallback-watch.ts";
+import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
+import type { StackPorts } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import { describeOwned, type ListFailure } from "./owned-lists.ts";
+import { Watches } from "./watches.ts";
+
+/** A warning names at most this many namespaces. */
+const NAMED_NAMESPACES_MAX = 3;
+
+/** A custom resource whose workloads are tracked. */
+interface Root {
+  readonly uid: string;
+  readonly name: string;
+  readonly hasOwner: boolean;
+  readonly namespaces: readonly string[];
+  readonly templateSource: ObjectKey | undefined;
+}
+
+/**
+ * The workloads and pods that a stack's custom resources own. They are watched in the namespaces that have such a resource,
+ * together with any custom kind that owns some of them and may be a link in the chain. An event enqueues only the owners.
+ */
+export class OwnedObjects {
+  readonly #cluster: ClusterPort;
+  readonly #queue: WorkQueue;
+  readonly #watches: Watches;
+  #index = new OwnerIndex();
+  readonly #roots = new Map<ObjectKey, Root>();
+  readonly #rootsByUid = new Map<string, ObjectKey>();
+  readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
+  readonly #rootsBySource = new Index<ObjectKey>();
+  /** By namespace. */
+  #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
+  #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
+  /** By `apiVersion/kind`. */
+  readonly #isNamespaced = new Map<string, boolean>();
+  #needsWatches = false;
+  #lints: readonly Lint[] | undefined;
+
+  constructor(ports: Pick<StackPorts, "clock" | "cluster">, queue: WorkQueue) {
+    this.#cluster = ports.cluster;
+    this.#queue = queue;
+    this.#watches = new Watches(ports, {
+      add: (key) => this.#onChange(key),
+      requestPass: () => queue.requestPass(),
+    });
+  }
+
+  /** Whether `watch` has work to do. */
+  get needsWatches(): boolean {
+    return this.#needsWatches;
+  }
+
+  /** What is watched for the custom resources of a namespace. */
+  selectionsIn(namespace: string): readonly Selection[] {
+    return this.#selections.get(namespace) ?? workloadsIn(namespace);
+  }
+
+  /** The custom resources that take their pod template from a workload. */
+  readersOf(source: ObjectKey): Iterable<ObjectKey> {
+    return this.#rootsBySource.get(source);
+  }
+
+  /** Starts and stops watches for the tracked resources. */
+  async watch(): Promise<void> {
+    this.#needsWatches = false;
+    const links = [...this.#index.customOwners].flatMap(([uid, owner]) =>
+      this.#isTopOwner(uid) ? [] : [owner],
+    );
+    const selections = new Map(
+      [...this.#rootsByNamespace.keys()].map((each) => [each, [...workloadsIn(each)]]),
+    );
+    for (const { apiVersion, kind, namespace } of uniqueBy(links, linkKey)) {
+      const scope = (await this.#isNamespacedKind(apiVersion, kind)) ? namespace : "";
+      const selection = optionalSelection({ apiVersion, kind }, scope);
+      // A cluster-scoped link may be part of a chain in any namespace.
+      for (const each of namespace === "" ? selections.values() : [selections.get(namespace)]) {
+        each?.push(selection);
+      }
+    }
+    this.#selections = selections;
+    this.#lints = undefined;
+    this.#watches.set([...selections.values()].flat());
+    await this.#watches.waitForInitialLists();
+  }
+
+  /** After a watch has listed or failed, rebuilds the index. @returns the resources to read again. */
+  takeResync(): Iterable<ObjectKey> {
+    if (!this.#watches.takeResync()) return [];
+    this.#index = new OwnerIndex();
+    for (const watch of this.#watches.all) {
+      const state = watch.state();
+      if (isForbidden(state)) continue;
+      for (const [key, object] of state.objects) this.#index.set(key, object);
+    }
+    this.#failures = new Map(
+      [...this.#selections].map(([namespace, selections]) => [
+        namespace,
+        selections.flatMap((each) => this.#findFailure(each)),
+      ]),
+    );
+    this.#needsWatches = true;
+    return this.#roots.keys();
+  }
+
+  /**
+   * What a custom resource owns. From now on its key is enqueued when that changes.
+   *
+   * @param resource It is not tracked if it is `undefined` or has no namespaces to search.
+   * @param findLive The stack's own view of an object, which shows its writes before these watches do.
+   */
+  track(
+    key: ObjectKey,
+    resource: { readonly object: JsonObject; readonly namespaces: readonly string[] } | undefined,
+    findLive: (key: ObjectKey) => JsonObject | undefined,
+  ): Owned | undefined {
+    const root = resource?.namespaces.length
+      ? rootOf(resource.object, resource.namespaces)
+      : undefined;
+    if (!isSameRoot(this.#roots.get(key), root)) this.#setRoot(key, root);
+    if (root === undefined) return undefined;
+    const { uid, namespaces, templateSource: source } = root;
+    const failures = namespaces.flatMap((each) => this.#failures.get(each) ?? []);
+    const template = source && newest(this.#index.get(source), findLive(source));
+    return describeOwned(this.#index.findDescendants(uid), failures, template);
+  }
+
+  /** Says which custom resources are judged by their status alone, for lack of a permission. */
+  findLints(): readonly Lint[] {
+    this.#lints ??= this.#describeForbidden();
+    return this.#lints;
+  }
+
+  relist(): void {
+    for (const watch of this.#watches.all) watch.relist();
+  }
+
+  close(): void {
+    this.#watches.set([]);
+  }
+
+  #onChange(key: ObjectKey): void {
+    const object = this.#watches
+      .covering(key)
+      .map((each) => each.state().objects.get(key))
+      .find((each) => each !== undefined);
+    const before = this.#index.findAncestors(key);
+    if (this.#index.set(key, object)) {
+      this.#needsWatches = true;
+      this.#queue.requestPass();
+    }
+    for (const uid of [...before, ...this.#index.findAncestors(key)]) {
+      const root = this.#rootsByUid.get(uid);
+      if (root !== undefined) this.#queue.add(root);
+    }
+    for (const root of this.#rootsBySource.get(key)) this.#queue.add(root);
+  }
+
+  #setRoot(key: ObjectKey, root: Root | undefined): void {
+    const before = this.#roots.get(key);
+    put(this.#roots, key, root);
+    this.#needsWatches = true;
+    if (before !== undefined) this.#rootsByUid.delete(before.uid);
+    if (before?.templateSource) this.#rootsBySource.delete(before.templateSource, key);
+    for (const namespace of before?.namespaces ?? []) {
+      const keys = this.#rootsByNamespace.get(namespace);
+      if (keys?.delete(key) === true && keys.size === 0) this.#rootsByNamespace.delete(namespace);
+    }
+    if (root === undefined) return;
+    this.#rootsByUid.set(root.uid, key);
+    if (root.templateSource) this.#rootsBySource.add(root.templateSource, key);
+    for (const namespace of root.namespaces) {
+      const keys = this.#rootsByNamespace.get(namespace) ?? new Set<ObjectKey>();
+      this.#rootsByNamespace.set(namespace, keys.add(key));
+    }
+  }
+
+  #isTopOwner(uid: string): boolean {
+    const key = this.#rootsByUid.get(uid);
+    return key !== undefined && this.#roots.get(key)?.hasOwner === false;
+  }
+
+  async #isNamespacedKind(apiVersion: string, kind: string): Promise<boolean> {
+    const key = `${apiVersion}/${kind}`;
+    const isNamespaced =
+      this.#isNamespaced.get(key) ??
+      (await this.#cluster.findKind({ group: groupOf(apiVersion), kind }).catch(asUnknown))
+        ?.isNamespaced;
+    if (isNamespaced === undefined) return true;
+    this.#isNamespaced.set(key, isNamespaced);
+    return isNamespaced;
+  }
+
+  /** During a relist or an outage, the last known objects still count. */
+  #findFailure(selection: Selection): readonly ListFailure[] {
+    const state = this.#watches.stateOf(selection);
+    if (state === undefined || state.kind === "synced" || state.kind === "not-served") return [];
+    if (!isForbidden(state) && state.resourceVersion !== "") return [];
+    const reason = state.reason || `${selection.kind} has not been listed yet`;
+    return [{ selection, reason, isForbidden: isForbidden(state) }];
+  }
+
+  #describeForbidden(): readonly Lint[] {
+    const forbidden = [...this.#failures].flatMap(([namespace, failures]) =>
+      failures
+        .filter((each) => each.isForbidden && this.#mayHideWorkloads(each.selection, namespace))
+        .map(({ selection }) => ({ kind: kindKeyOf(selection), namespace })),
+    );
+    if (forbidden.length === 0) return [];
+    const kinds = [...groupBy(forbidden, ({ kind }) => kind).keys()].toSorted().join(", ");
+    const all = [...groupBy(forbidden, ({ namespace }) => namespace).keys()].toSorted();
+    const more = all.length - NAMED_NAMESPACES_MAX;
+    const namespaces = `${all.slice(0, NAMED_NAMESPACES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+    const what = `${kinds} cannot be listed in namespace ${namespaces} (forbidden), so a custom resource there may count as rolled out before its pods are; grant list and watch on these kinds, or apply the output of lockstep install again`;
+    return [{ where: "permissions", what }];
+  }
+
+  /** An unreadable owner may belong to anyone. Operators name what they create after the resource, so its name tells. */
+  #mayHideWorkloads(selection: Selection, namespace: string): boolean {
+    if (workloadsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))) {
+      return true;
+    }
+    const roots = [...(this.#rootsByNamespace.get(namespace) ?? [])];
+    return [...this.#index.customOwners].some(
+      ([uid, owner]) =>
+        kindKeyOf(owner) === kindKeyOf(selection) &&
+        !this.#rootsByUid.has(uid) &&
+        roots.some((key) => owner.name.includes(this.#roots.get(key)?.name ?? "/")),
+    );
+  }
+}
+
+/** The API of a kind that is not in the stack must not fail a pass. */
+function asUnknown(error: unknown): undefined {
+  if (!(error instanceof ClusterError)) throw error;
+}
+
+function workloadsIn(namespace: string): readonly Selection[] {
+  return OWNED_KINDS.map((kind) => optionalSelection(kind, namespace));
+}
+
+function optionalSelection(
+  kind: Pick<Selection, "apiVersion" | "kind">,
+  namespace: string,
+): Selection {
+  return { ...kind, namespace, labelSelector: "", name: "", isOptional: true };
+}
+
+function linkKey(owner: Pick<Selection, "apiVersion" | "kind" | "namespace">): string {
+  return `${kindKeyOf(owner)} ${owner.namespace}`;
+}
+
+function rootOf(object: JsonObject, namespaces: readonly string[]): Root {
+  return {
+    uid: uidOf(object),
+    name: idOf(object).name,
+    hasOwner: listAt(object, "metadata", "ownerReferences").length > 0,
+    namespaces,
+    templateSource: findTemplateSource(object),
+  };
+}
+
+function isSameRoot(a: Root | undefined, b: Root | undefined): boolean {
+  return (
+    a?.uid === b?.uid &&
+    a?.hasOwner === b?.hasOwner &&
+    a?.templateSource === b?.templateSource &&
+    haveSameItems(a?.namespaces ?? [], b?.namespaces ?? [])
+  );
+}
+
+function newest(a: JsonObject | undefined, b: JsonObject | undefined): JsonObject | undefined {
+  return a === undefined || (b !== undefined && !isNewer(a, b)) ? b : a;
+}

@@ -1,0 +1,59 @@
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { generationOf, uidOf } from "../../object/live-object.ts";
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
+import type { StallCause, Verdict } from "../../rollout/verdict.ts";
+import { findWriteTime } from "../../rollout/write-times.ts";
+import { ask, type World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+
+/** How long a failure that an operator reports must last before it counts. Operators also report what they retry at once. */
+const ERROR_GRACE_MS = 10_000;
+
+/** `managedFields` has whole seconds. */
+const ROUNDING_MS = 1_000;
+
+export type Unready = Exclude<Verdict, { kind: "ok" }>;
+
+/** When a failure makes the object `Stalled`, in epoch milliseconds; `undefined` without one. */
+export function findFailureTime(
+  verdict: Unready,
+  { object }: RolloutReading,
+  { knownMs, nowMs }: { readonly knownMs: number | undefined; readonly nowMs: number },
+): number | undefined {
+  if (verdict.kind !== "failed") return undefined;
+  if (isBuiltInKind(object) || verdict.cause !== undefined) {
+    return Math.min(knownMs ?? nowMs, nowMs);
+  }
+  // A command that makes a single pass remembers nothing, but the failure is at least as old as the last write.
+  const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
+  return knownMs ?? sinceMs + ERROR_GRACE_MS;
+}
+
+/** The cause of a stall. For a custom resource it quotes the last Warning Event, which it has to query. */
+export function explainStall(
+  { ref }: ObjectCase,
+  { verdict, reading }: { readonly verdict: Unready; readonly reading: RolloutReading },
+  world: World,
+): StallCause {
+  const { object } = reading;
+  const cause = findCause(verdict, reading);
+  const { warnings } = world.look;
+  if (isBuiltInKind(object) || warnings === undefined) return cause;
+  const uid = uidOf(object);
+  const key = [uid, generationOf(object), cause.reason].join("\n");
+  const warning = warnings.get(key);
+  if (warning === undefined) ask(world, { ask: "warning", ref, key, uid });
+  return warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause;
+}
+
+function findCause(verdict: Unready, reading: RolloutReading): StallCause {
+  const { message } = verdict;
+  const known = verdict.kind === "failed" ? verdict.cause : undefined;
+  const found = findStallCause(reading);
+  const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
+  if (isBuiltInKind(reading.object)) return found ?? known ?? { pod: "", reason, message };
+  // What the operator says about a failure matters more than a pod that merely waits.
+  const isReported = verdict.kind === "failed" && known === undefined;
+  return (isReported ? undefined : (found ?? known)) ?? { pod: found?.pod ?? "", reason, message };
+}

@@ -1,0 +1,59 @@
+import { type JsonObject, listAt, textAt } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import { isObserved, notObservedText } from "../observed-generation.ts";
+import { assessTemplate } from "../owned/template-source.ts";
+import { assessReplicaSets, findWorkloads } from "../owned/workloads.ts";
+import type { RolloutReading } from "../reading.ts";
+import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
+import { findStallCause } from "./stall-cause.ts";
+
+/**
+ * Whether all that a custom resource runs is rolled out, whatever its operator reports. A failure always has a cause, which
+ * tells it from one that the operator reports.
+ */
+export function assessOwned(
+  reading: RolloutReading,
+  assessWorkload: (workload: RolloutReading) => Verdict,
+): Verdict {
+  const { owned } = reading;
+  if (owned === undefined) return OK;
+  if (owned.unreadable !== undefined) {
+    return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
+  }
+  const workloads = findWorkloads(reading);
+  const verdicts = workloads.map((each) => withName(each, assessWorkload(each)));
+  return firstShut([
+    ...verdicts.filter(({ kind }) => kind === "failed"),
+    ...verdicts,
+    assessReplicaSets(workloads),
+    assessTemplate(reading, workloads),
+    ...owned.objects
+      .filter((each) => !isBuiltInKind(each))
+      .map((each) => assessLink(each, reading)),
+  ]);
+}
+
+function withName(workload: RolloutReading, verdict: Verdict): Verdict {
+  if (verdict.kind === "ok") return verdict;
+  const { kind, name } = idOf(workload.object);
+  const message = `${kind} ${name}: ${verdict.message}`;
+  if (verdict.kind === "failed") {
+    return failed(message, verdict.cause ?? { pod: "", reason: "Failed", message });
+  }
+  const cause = kind === "Pod" ? undefined : findStallCause(workload);
+  if (cause === undefined) return waiting("RollingOut", message);
+  const pod = cause.pod === "" ? "" : `pod ${cause.pod}: `;
+  return waiting("RollingOut", `${message}; ${pod}${cause.reason}: ${cause.message}`);
+}
+
+/** A custom resource between this one and the workloads may not have passed a change on yet. */
+function assessLink(object: JsonObject, { readAtMs, source }: RolloutReading): Verdict {
+  const hasStatusSubresource = listAt(object, "metadata", "managedFields").some(
+    (entry) => textAt(entry, "subresource") === "status",
+  );
+  const facts = { hasStatusSubresource, declaresObservedGeneration: false };
+  return isObserved({ object, pods: [], replicaSets: [], facts, readAtMs, source })
+    ? OK
+    : waiting("RollingOut", `${idOf(object).name}: ${notObservedText(object)}`);
+}

@@ -1,0 +1,38 @@
+import type { JsonObject } from "../../object/json.ts";
+import { generationOf } from "../../object/live-object.ts";
+import type { RolloutReading } from "../reading.ts";
+import { fingerprintWorkloads } from "./workloads.ts";
+
+/** How long an operator has to update its workloads after a change of the spec. Some changes do not affect them. */
+const REACTION_MS = 10_000;
+
+/** After a write, the status and the workloads may both still describe the previous spec. */
+export interface AwaitedReaction {
+  /** `fingerprintWorkloads` before the write. */
+  readonly workloads: string;
+  /** Set by the pass after the write, because the writes of a pass may take long. */
+  readonly untilMs?: number;
+}
+
+/** @param reading From before the write. */
+export function expectReaction(
+  reading: RolloutReading | undefined,
+  written: JsonObject,
+): AwaitedReaction | undefined {
+  if (reading?.owned === undefined) return undefined;
+  const workloads = fingerprintWorkloads(reading);
+  const isNewSpec = generationOf(written) !== generationOf(reading.object);
+  return isNewSpec && workloads !== "" ? { workloads } : undefined;
+}
+
+/** `undefined` once a workload has changed or the time is over. */
+export function findAwaitedReaction(
+  expected: AwaitedReaction | undefined,
+  reading: RolloutReading,
+  nowMs: number,
+): Required<AwaitedReaction> | undefined {
+  if (expected === undefined) return undefined;
+  const { workloads, untilMs = nowMs + REACTION_MS } = expected;
+  const isAwaited = nowMs < untilMs && workloads === fingerprintWorkloads(reading);
+  return isAwaited ? { workloads, untilMs } : undefined;
+}

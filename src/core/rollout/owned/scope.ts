@@ -1,0 +1,26 @@
+import type { JsonObject } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey, type ObjectId } from "../../object/object-id.ts";
+import type { HealthRules } from "../health-rule.ts";
+
+/** The namespaces in which these objects are, or that they are. */
+export function namespacesOf(ids: readonly ObjectId[]): readonly string[] {
+  const names = new Set(ids.map((id) => (id.kind === "Namespace" ? id.name : id.namespace)));
+  return [...names].filter((each) => each !== "").toSorted();
+}
+
+/**
+ * Where the workloads of a custom resource are looked for. An owner reference cannot cross namespaces, but a cluster-scoped
+ * resource may own objects anywhere: for it, the search is limited to the stack's namespaces.
+ */
+export function findWorkloadNamespaces(
+  object: JsonObject,
+  stackNamespaces: readonly string[],
+  rules: HealthRules,
+): readonly string[] {
+  if (isBuiltInKind(object)) return [];
+  const id = idOf(object);
+  if (rules.get(kindKey(id))?.workloads === "ignored") return [];
+  return id.namespace === "" ? stackNamespaces : [id.namespace];
+}

@@ -1,0 +1,40 @@
+import { showText } from "../../base/masking.ts";
+import { visibleText } from "../../base/text.ts";
+import { formatTime, parseTime } from "../../base/time.ts";
+import { type JsonObject, textAt } from "../../object/json.ts";
+
+/** Controllers set different ones of these, depending on the Events API that they use. */
+const TIME_FIELDS = [
+  ["series", "lastObservedTime"],
+  ["lastTimestamp"],
+  ["eventTime"],
+  ["metadata", "creationTimestamp"],
+];
+
+/**
+ * Quotes the last of an object's Events that is a warning. Empty if there is none. The text is untrusted, so it is masked,
+ * shortened and kept on one line.
+ *
+ * @param ownManagers The agent records Events under these names, and must not quote itself.
+ */
+export function quoteLastWarning(
+  events: readonly JsonObject[],
+  ownManagers: readonly string[],
+): string {
+  const last = events
+    .filter((each) => textAt(each, "type") === "Warning" && !ownManagers.includes(reporterOf(each)))
+    .toSorted((a, b) => timeOf(a) - timeOf(b))
+    .at(-1);
+  if (last === undefined) return "";
+  const text = [textAt(last, "reason"), textAt(last, "message")].filter(Boolean).join(": ");
+  return `last Warning Event (${formatTime(timeOf(last))}): ${visibleText(showText(text))}`;
+}
+
+function reporterOf(event: JsonObject): string {
+  return textAt(event, "reportingComponent") || (textAt(event, "source", "component") ?? "");
+}
+
+function timeOf(event: JsonObject): number {
+  const times = TIME_FIELDS.map((path) => parseTime(textAt(event, ...path) ?? ""));
+  return times.find((each) => each !== undefined) ?? 0;
+}

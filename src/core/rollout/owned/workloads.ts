@@ -1,0 +1,72 @@
+import { groupBy } from "../../base/group-by.ts";
+import { countText } from "../../base/text.ts";
+import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
+import { canonicalText, type JsonObject, numberAt, objectAt, textAt } from "../../object/json.ts";
+import { workloadFamilyOf } from "../../object/kind-family.ts";
+import { annotationOf, generationOf, idOf, uidOf } from "../../object/live-object.ts";
+import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
+import type { KindFacts, RolloutReading } from "../reading.ts";
+import { OK, type Verdict, waiting } from "../verdict.ts";
+
+const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };
+
+/**
+ * What a custom resource runs, each as a reading of its own: its workloads, and its pods that belong to none. Left out are
+ * pods that run to completion, and ReplicaSets that have no pods or are kept for a rollback.
+ */
+export function findWorkloads(reading: RolloutReading): readonly RolloutReading[] {
+  const { owned, object, readAtMs, source } = reading;
+  if (owned === undefined) return [];
+  const pods = owned.objects.filter((each) => workloadFamilyOf(each) === "Pod");
+  const replicaSets = owned.objects.filter((each) => workloadFamilyOf(each) === "ReplicaSet");
+  const parts = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, source };
+  const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
+  const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
+  const { keptAnnotation = "" } = rolloutFactsOf(object);
+  // Without the permission to list workloads, the pods that its label finds are all that can be judged.
+  const labelled = owned.isPartial && workloads.length === 0 ? reading.pods : [];
+  return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelled]
+    .map((each): RolloutReading => ({ ...parts, object: each }))
+    .filter((each) => annotationOf(each.object, keptAnnotation) === undefined && isRunning(each));
+}
+
+function isRunning(reading: RolloutReading): boolean {
+  const { object } = reading;
+  const family = workloadFamilyOf(object);
+  if (family === "ReplicaSet") return !isScaledDown(object) || ownPods(reading).length > 0;
+  if (family !== "Pod") return true;
+  return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
+}
+
+function isScaledDown(workload: JsonObject): boolean {
+  return numberAt(workload, "spec", "replicas") === 0;
+}
+
+/** An operator that manages ReplicaSets itself has rolled out when each selector is left with the pods of one template. */
+export function assessReplicaSets(workloads: readonly RolloutReading[]): Verdict {
+  const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
+  const old = replicaSets.find(({ object }) => isScaledDown(object));
+  if (old !== undefined) {
+    const pods = countText(ownPods(old).length, "old pod");
+    return waiting("RollingOut", `ReplicaSet ${idOf(old.object).name}: ${pods} remaining`);
+  }
+  const mixed = [...groupBy(replicaSets, selectorOf).values()].find(({ length }) => length > 1);
+  const names = mixed?.map(({ object }) => idOf(object).name).join(", ");
+  return names === undefined
+    ? OK
+    : waiting("RollingOut", `pods of several templates are running (ReplicaSets ${names})`);
+}
+
+/** Without the label that tells the templates apart, such as `pod-template-hash`. */
+function selectorOf({ object }: RolloutReading): string {
+  const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
+  const shared = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
+  return canonicalText([controllerUidOf(object), Object.fromEntries(shared)]);
+}
+
+/** Changes when the operator creates, updates or deletes a workload. Empty if there are none. */
+export function fingerprintWorkloads(reading: RolloutReading): string {
+  return findWorkloads(reading)
+    .map(({ object }) => `${uidOf(object)} ${generationOf(object)}`)
+    .join();
+}

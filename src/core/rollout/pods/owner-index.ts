@@ -1,0 +1,124 @@
+import { Index, put } from "../../base/collections.ts";
+import { compareText } from "../../base/text.ts";
+import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
+import { idOf, uidOf } from "../../object/live-object.ts";
+import type { ObjectKey } from "../../object/object-id.ts";
+
+/** The kinds in which a custom resource's rollout shows. Jobs are left out, because they are not part of a rollout. */
+export const OWNED_KINDS: readonly { readonly apiVersion: string; readonly kind: string }[] = [
+  ...["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"].map((kind) => ({
+    apiVersion: "apps/v1",
+    kind,
+  })),
+  { apiVersion: "v1", kind: "Pod" },
+];
+
+/** A custom resource that an owner reference names. */
+export interface CustomOwner {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+  /** That of the owned object. */
+  readonly namespace: string;
+}
+
+/** Objects by their owner references. A lookup costs in proportion to its result. */
+export class OwnerIndex {
+  readonly #objects = new Map<ObjectKey, JsonObject>();
+  /** By `handlesOf`. */
+  readonly #byHandle = new Map<string, JsonObject>();
+  /** By `ownersOf`. */
+  readonly #byOwner = new Index<ObjectKey>();
+  readonly #customOwners = new Map<string, CustomOwner>();
+
+  /** By uid. */
+  get customOwners(): ReadonlyMap<string, CustomOwner> {
+    return this.#customOwners;
+  }
+
+  get(key: ObjectKey): JsonObject | undefined {
+    return this.#objects.get(key);
+  }
+
+  /** @returns whether `customOwners` changed. */
+  set(key: ObjectKey, object: JsonObject | undefined): boolean {
+    const before = this.#objects.get(key);
+    if (!put(this.#objects, key, object)) return false;
+    if (before !== undefined) {
+      for (const handle of handlesOf(before)) this.#byHandle.delete(handle);
+      for (const owner of ownersOf(before)) this.#byOwner.delete(owner, key);
+    }
+    if (object !== undefined) {
+      for (const handle of handlesOf(object)) this.#byHandle.set(handle, object);
+      for (const owner of ownersOf(object)) this.#byOwner.add(owner, key);
+    }
+    return [before, object].map((each) => each && this.#noteCustomOwners(each)).includes(true);
+  }
+
+  /** What an object owns, directly or not, sorted by key. */
+  findDescendants(uid: string): readonly JsonObject[] {
+    const found = new Map<ObjectKey, JsonObject>();
+    const handles = new Set([uid]);
+    for (const handle of handles) {
+      for (const key of this.#byOwner.get(handle)) {
+        const object = this.#objects.get(key);
+        if (object === undefined || (isByName(handle) && this.#hasOwner(object))) continue;
+        found.set(key, object);
+        for (const each of handlesOf(object)) handles.add(each);
+      }
+    }
+    return [...found].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
+  }
+
+  /** Includes the uid of each direct or indirect owner. */
+  findAncestors(key: ObjectKey): ReadonlySet<string> {
+    const handles = new Set(ownersOf(this.#objects.get(key) ?? {}));
+    for (const handle of handles) {
+      for (const owner of ownersOf(this.#byHandle.get(handle) ?? {})) handles.add(owner);
+    }
+    return handles;
+  }
+
+  #hasOwner(object: JsonObject): boolean {
+    return referencesOf(object).some((each) => this.#byHandle.has(textAt(each, "uid") ?? ""));
+  }
+
+  #noteCustomOwners(object: JsonObject): boolean {
+    const { size } = this.#customOwners;
+    for (const reference of referencesOf(object)) {
+      const [apiVersion = "", kind = "", name = "", uid = ""] = REFERENCE_FIELDS.map((field) =>
+        textAt(reference, field),
+      );
+      if (isBuiltInKind({ apiVersion, kind })) continue;
+      const owner = { apiVersion, kind, name, namespace: idOf(object).namespace };
+      put(this.#customOwners, uid, this.#byOwner.get(uid).size === 0 ? undefined : owner);
+    }
+    return size !== this.#customOwners.size;
+  }
+}
+
+const REFERENCE_FIELDS = ["apiVersion", "kind", "name", "uid"];
+
+function referencesOf(object: JsonObject): readonly Json[] {
+  return listAt(object, "metadata", "ownerReferences");
+}
+
+/** A ReplicaSet can be deleted while its last pods still terminate. Its name tells the Deployment, so that has a second handle. */
+function handlesOf(object: JsonObject): readonly string[] {
+  const { group, kind, namespace, name } = idOf(object);
+  const isDeployment = group === "apps" && kind === "Deployment";
+  return isDeployment ? [uidOf(object), `${namespace}/${name}`] : [uidOf(object)];
+}
+
+function ownersOf(object: JsonObject): readonly string[] {
+  return referencesOf(object).flatMap((owner) => {
+    const [uid = "", name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
+    if (textAt(owner, "kind") !== "ReplicaSet") return [uid];
+    return [uid, `${idOf(object).namespace}/${name.slice(0, name.lastIndexOf("-"))}`];
+  });
+}
+
+function isByName(handle: string): boolean {
+  return handle.includes("/");
+}

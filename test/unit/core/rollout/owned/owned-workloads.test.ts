@@ -1,0 +1,233 @@
+import { describe, expect, test } from "vitest";
+import { type JsonObject, objectAt } from "../../../../../src/core/object/json.ts";
+import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
+import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
+import {
+  expectReaction,
+  findAwaitedReaction,
+} from "../../../../../src/core/rollout/owned/reaction.ts";
+import type { Owned, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
+import {
+  briefVerdict,
+  liveObject,
+  readingOf,
+  type WrittenPod,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
+
+const THING = liveObject("Thing.example.com/shop/thing", "status: {phase: Ready}");
+const ROLLOUT = liveObject("Rollout.argoproj.io/shop/api", "status: {phase: Healthy}");
+const NEW: WrittenPod = { version: "2.0.0" };
+const OLD: WrittenPod = { version: "1.0.0", revision: "old" };
+const RUNNING = `status: {phase: Running, conditions: [{type: Ready, status: "True"}]}`;
+const CRASHING =
+  "{phase: Running, containerStatuses: [{name: app, state: {waiting: {reason: CrashLoopBackOff}}}]}";
+
+function owning(
+  object: JsonObject,
+  objects: readonly JsonObject[],
+  rest: Partial<Owned> = {},
+): RolloutReading {
+  const owned = { objects, templateSource: undefined, isPartial: false, unreadable: undefined };
+  return readingOf(object, { owned: { ...owned, ...rest } });
+}
+
+function running(kind: Parameters<typeof workload>[0], ...pods: WrittenPod[]): JsonObject[] {
+  const reading = workload(kind, "2.0.0", { pods });
+  return [reading.object, ...reading.replicaSets, ...reading.pods];
+}
+
+function pod(members: string): JsonObject {
+  return liveObject("Pod/shop/p", members);
+}
+
+/** A ReplicaSet with one ready pod. */
+function replicaSet(
+  hash: string,
+  { app = "api", replicas = 1, metadata = "{}", container = "{name: api, image: api}" } = {},
+): JsonObject[] {
+  const labels = `{app: ${app}, rollouts-pod-template-hash: ${hash}}`;
+  const owner = `{kind: ReplicaSet, uid: uid-${hash}, controller: true}`;
+  return [
+    liveObject(
+      `ReplicaSet.apps/shop/${hash}`,
+      `{metadata: ${metadata}, spec: {replicas: ${replicas}, selector: {matchLabels: ${labels}}, template: {spec: {containers: [${container}]}}},
+      status: {observedGeneration: 2, replicas: ${replicas}, fullyLabeledReplicas: 1, readyReplicas: 1, availableReplicas: 1}}`,
+    ),
+    liveObject(
+      `Pod/shop/${hash}-0`,
+      `{metadata: {labels: ${labels}, ownerReferences: [${owner}]}, ${RUNNING}}`,
+    ),
+  ];
+}
+
+function judge(reading: RolloutReading): string {
+  return briefVerdict(assessHealth(reading));
+}
+
+describe("a custom resource whose operator reports ready", () => {
+  const link = `{metadata: {managedFields: [{subresource: status}]}, status: {observedGeneration: 1}}`;
+  test.each<[string, readonly JsonObject[], string]>([
+    ["a complete Deployment", running("Deployment", NEW, NEW, NEW), "ok"],
+    ["a complete StatefulSet", running("StatefulSet", NEW, NEW, NEW), "ok"],
+    [
+      "a terminating old pod",
+      running("Deployment", NEW, NEW, NEW, { ...OLD, isTerminating: true }),
+      "RollingOut: Deployment x: 3 of 3 pods updated, 1 old pod remaining",
+    ],
+    [
+      "a StatefulSet with old pods",
+      running("StatefulSet", NEW, OLD, OLD),
+      "RollingOut: StatefulSet x: 1 of 3 pods updated, 2 old pods remaining",
+    ],
+    [
+      "a DaemonSet whose new pod crashes",
+      running("DaemonSet", { ...NEW, status: CRASHING }, OLD, OLD),
+      "failed: DaemonSet x: pod x-0: CrashLoopBackOff: container app",
+    ],
+    ["a ready pod", [pod(RUNNING)], "ok"],
+    ["a pending pod", [pod("status: {phase: Pending}")], "RollingOut: Pod p: phase Pending"],
+    ["an evicted pod", [pod("status: {phase: Failed}")], "ok"],
+    ["a pod of a task", [pod("{spec: {restartPolicy: Never}, status: {phase: Pending}}")], "ok"],
+    [
+      "a resource that has not observed its change",
+      [liveObject("Part.example.com/shop/part", link)],
+      "RollingOut: part: generation 2 of the Part, observed 1",
+    ],
+    [
+      "ReplicaSets of two templates",
+      [...replicaSet("a"), ...replicaSet("b")],
+      "RollingOut: pods of several templates are running (ReplicaSets a, b)",
+    ],
+    ["ReplicaSets of two parts", [...replicaSet("a"), ...replicaSet("b", { app: "worker" })], "ok"],
+    [
+      "an old ReplicaSet whose pod is still there",
+      [...replicaSet("a", { replicas: 0 }), ...replicaSet("b")],
+      "RollingOut: ReplicaSet a: 1 old pod remaining",
+    ],
+    [
+      "an empty ReplicaSet",
+      [...replicaSet("a", { replicas: 0 }).slice(0, 1), ...replicaSet("b")],
+      "ok",
+    ],
+  ])("and that owns %s", (_, objects, expected) => {
+    expect(judge(owning(THING, objects))).toBe(expected);
+  });
+
+  test("may keep a ReplicaSet for a rollback", () => {
+    const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
+    expect(judge(owning(ROLLOUT, [...kept, ...replicaSet("b")]))).toBe("ok");
+  });
+
+  test("waits while its workloads cannot be read, unless a permission is missing", () => {
+    expect(judge(owning(THING, [], { isPartial: true }))).toBe("ok");
+    expect(judge(owning(THING, [], { isPartial: true, unreadable: "timeout" }))).toBe(
+      "Unreadable: its workloads could not be read: timeout",
+    );
+  });
+
+  test("is judged by the pods that its label finds if its workloads may not be listed", () => {
+    const pods = [pod(`status: ${CRASHING}`)];
+    expect(judge({ ...owning(THING, [], { isPartial: true }), pods })).toContain(
+      "CrashLoopBackOff",
+    );
+  });
+});
+
+test("a resource without a status whose pods are not ready does not count as unknown", () => {
+  const silent = liveObject("Thing.example.com/shop/thing");
+  expect(isHealthUnknown(owning(silent, [pod(RUNNING)]))).toBe(true);
+  expect(isHealthUnknown(owning(silent, [pod("status: {phase: Pending}")]))).toBe(false);
+});
+
+test("a new pod that never becomes ready is named as the cause of a stall", () => {
+  const reading = owning(THING, running("Deployment", OLD, NEW));
+  expect(findStallCause(reading)).toMatchObject({ pod: "x-1", reason: "NotReady" });
+});
+
+describe("a resource that takes its template from a Deployment", () => {
+  const templateSource = liveObject(
+    "Deployment.apps/shop/api",
+    "spec: {template: {spec: {containers: [{name: api, image: api, envFrom: [{configMapRef: {name: c2}}]}]}}}",
+  );
+  const canary = liveObject("Canary.flagger.app/shop/api", "status: {phase: Succeeded}");
+  const older = "RollingOut: ReplicaSet a has an older template than Deployment api";
+  test.each([
+    ["Thing", "c2", "ok"],
+    ["Thing", "c1", older],
+    ["Thing", "c2-primary", older],
+    ["Canary", "c2-primary", "ok"],
+    ["Canary", "c1-primary", older],
+  ])("a %s whose copy uses the ConfigMap %s", (kind, name, expected) => {
+    const object = kind === "Canary" ? canary : THING;
+    const container = `{name: api, image: api, tty: true, envFrom: [{configMapRef: {name: ${name}}}]}`;
+    expect(judge(owning(object, replicaSet("a", { container }), { templateSource }))).toBe(
+      expected,
+    );
+  });
+
+  test.each([
+    ["1", "NotObserved: generation 2 of Deployment api, observed 1"],
+    ["2", "ok"],
+  ])("whose generation %s it has observed", (workloadObservedGeneration, expected) => {
+    const status = { phase: "Healthy", workloadObservedGeneration };
+    expect(judge(owning({ ...ROLLOUT, status }, [], { templateSource }))).toBe(expected);
+  });
+});
+
+describe("after a change of the spec", () => {
+  const before = owning(THING, replicaSet("a"));
+  const written = { ...THING, metadata: { ...objectAt(THING, "metadata"), generation: 3 } };
+
+  test("the operator has ten seconds to update a workload", () => {
+    const awaited = findAwaitedReaction(expectReaction(before, written), before, 0);
+    expect(findAwaitedReaction(awaited, before, 9_999)?.untilMs).toBe(10_000);
+    expect(findAwaitedReaction(awaited, before, 10_000)).toBeUndefined();
+    expect(findAwaitedReaction(awaited, owning(THING, replicaSet("b")), 1)).toBeUndefined();
+  });
+
+  test("nothing is awaited of a resource that runs nothing, or if only its metadata changed", () => {
+    expect(expectReaction(readingOf(THING), written)).toBeUndefined();
+    expect(expectReaction(before, THING)).toBeUndefined();
+  });
+});
+
+function failing(kind: string, status: string, statusSecond: number): JsonObject {
+  const managedFields = [
+    { time: "2026-01-01T00:00:05Z", fieldsV1: { "f:spec": {} } },
+    { time: `2026-01-01T00:00:0${statusSecond}Z`, fieldsV1: { "f:status": {} } },
+  ];
+  const members = {
+    metadata: { managedFields },
+    status: yaml(`{observedGeneration: 1, ${status}}`),
+  };
+  return liveObject(`${kind}/shop/x`, JSON.stringify(members));
+}
+
+function rabbit(reason: string): JsonObject {
+  const conditions = `conditions: [{type: ReconcileSuccess, status: "False", reason: ${reason}}]`;
+  return failing("RabbitmqCluster.rabbitmq.com", conditions, 1);
+}
+
+describe("a failure in a status with an old generation", () => {
+  test.each([
+    [5, 'failed: status.phase is "Failed"'],
+    [
+      4,
+      'NotObserved: generation 2 of the Thing, observed 1; status of 2026-01-01T00:00:04Z: status.phase is "Failed"',
+    ],
+  ])("written at second %i of a spec from second 5", (second, expected) => {
+    expect(judge(readingOf(failing("Thing.example.com", "phase: Failed", second)))).toBe(expected);
+  });
+
+  test.each(["FailedReconcilePVC", "UnsupportedOperation", "TLSError"])(
+    "counts for RabbitMQ's %s, unless its pods are being replaced",
+    (reason) => {
+      expect(judge(readingOf(rabbit(reason)))).toBe(`failed: ReconcileSuccess is False: ${reason}`);
+      expect(judge(owning(rabbit(reason), running("StatefulSet", NEW, OLD)))).toMatch(
+        /^NotObserved/,
+      );
+    },
+  );
+});

@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { quoteLastWarning } from "../../../../../src/core/rollout/owned/warning-event.ts";
+
+function warning(reason: string, second: number, more: JsonObject = {}): JsonObject {
+  const metadata = { creationTimestamp: `2026-01-01T00:00:0${second}Z` };
+  return { type: "Warning", reason, message: "m", metadata, ...more };
+}
+
+const LATER = "2026-01-01T00:00:09.000000Z";
+
+test.each<[string, JsonObject, string]>([
+  ["the newer one", warning("B", 2), "B"],
+  ["an older one that was repeated", warning("B", 0, { lastTimestamp: LATER }), "B"],
+  ["an older series that continues", warning("B", 0, { series: { lastObservedTime: LATER } }), "B"],
+  ["not a normal Event", warning("B", 2, { type: "Normal" }), "A"],
+  ["not the agent's own", warning("B", 2, { reportingComponent: "lockstep" }), "A"],
+])("of two Events it quotes %s", (_, event, reason) => {
+  expect(quoteLastWarning([event, warning("A", 1)], ["lockstep"])).toContain(`): ${reason}: m`);
+});
+
+test("the text is masked, kept on one line and shortened", () => {
+  const message = `Bearer s3cr3t-value\n\u001B[2J${"x".repeat(5_000)}`;
+  const quote = quoteLastWarning([warning("A", 1, { message })], []);
+  expect(quote).toMatch(
+    /^last Warning Event \(2026-01-01T00:00:01Z\): A: Bearer \(credentials\)\\n\\u001b\[2Jx{900,1024}…$/,
+  );
+});
+
+test("without a warning there is no quote", () => {
+  expect(quoteLastWarning([], [])).toBe("");
+});

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { idOf } from "../../../../../src/core/object/live-object.ts";
+import { objectKey } from "../../../../../src/core/object/object-id.ts";
+import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts";
+import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
+
+function owned(id: string, kind: string, name: string): JsonObject {
+  const apiVersion = ["App", "Part"].includes(kind) ? "example.com/v1" : "apps/v1";
+  const ownerReferences = [{ apiVersion, kind, name, uid: `uid-${name}` }];
+  return liveObject(id, JSON.stringify({ metadata: { ownerReferences } }));
+}
+
+function indexOf(...objects: readonly JsonObject[]): OwnerIndex {
+  const index = new OwnerIndex();
+  for (const each of objects) index.set(objectKey(idOf(each)), each);
+  return index;
+}
+
+function namesUnder(index: OwnerIndex, name: string): readonly string[] {
+  return index.findDescendants(`uid-${name}`).map((each) => idOf(each).name);
+}
+
+const PART = owned("Part.example.com/n/part", "App", "app");
+const DEPLOYMENT = owned("Deployment.apps/n/web", "Part", "part");
+const POD = owned("Pod/n/web-1-a", "ReplicaSet", "web-1");
+
+test("follows owner references down and up at any depth", () => {
+  const index = indexOf(
+    POD,
+    owned("ReplicaSet.apps/n/web-1", "Deployment", "web"),
+    DEPLOYMENT,
+    PART,
+  );
+  expect(namesUnder(index, "app")).toEqual(["web", "part", "web-1-a", "web-1"]);
+  expect(index.findAncestors(objectKey(idOf(POD)))).toContain("uid-app");
+});
+
+test("a pod whose ReplicaSet is deleted still belongs to its Deployment", () => {
+  expect(namesUnder(indexOf(POD, DEPLOYMENT), "part")).toEqual(["web", "web-1-a"]);
+});
+
+test("a pod does not belong to a Deployment that only shares its ReplicaSet's name", () => {
+  const index = indexOf(POD, DEPLOYMENT, owned("ReplicaSet.apps/n/web-1", "App", "app"));
+  expect(namesUnder(index, "part")).toEqual(["web"]);
+});
+
+test("a cycle of owners ends", () => {
+  const index = indexOf(PART, owned("App.example.com/n/app", "Part", "part"));
+  expect(namesUnder(index, "app")).toEqual(["app", "part"]);
+  expect([...index.findAncestors(objectKey(idOf(PART)))]).toEqual(["uid-app", "uid-part"]);
+});
+
+test("reports when a custom owner appears, and when its last object goes", () => {
+  const index = new OwnerIndex();
+  const key = objectKey(idOf(DEPLOYMENT));
+  expect([DEPLOYMENT, { ...DEPLOYMENT }, undefined].map((each) => index.set(key, each))).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});
+
+test("fifty thousand lookups among as many objects do not take quadratic time", () => {
+  const names = Array.from({ length: 50_000 }, (_, at) => `n${at}`);
+  const index = new OwnerIndex();
+  for (const name of names) {
+    const ownerReferences = [{ apiVersion: "example.com/v1", kind: "App", uid: `uid-${name}` }];
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name, uid: name, ownerReferences } };
+    index.set(objectKey(idOf(pod)), pod);
+  }
+  expect(names.flatMap((name) => namesUnder(index, name))).toEqual(names);
+});
