@@ -1,7 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { isJsonObject, type JsonObject, numberAt, textAt } from "../../src/core/object/json.ts";
+import { type JsonObject, valueAt } from "../../src/core/object/json.ts";
+import { generationOf, uidOf } from "../../src/core/object/live-object.ts";
 import { type KubeClient, KubeRefusal, targetOf } from "../support/cluster/kube-client.ts";
-import { type ElasticStatus, setElasticStatus } from "../support/rollout/set-elastic-status.ts";
+import {
+  type ElasticStatus,
+  elasticProgress,
+  setElasticStatus,
+} from "../support/rollout/set-elastic-status.ts";
 
 const LOOK_EVERY_MS = 500;
 
@@ -20,7 +25,7 @@ const KINDS = [
 
 /**
  * Plays the operator of the Elastic kinds until aborted: each object runs its declared version so long after it was
- * declared, and says meanwhile that it is applying changes.
+ * declared, and reports a rollout until then.
  */
 export async function playElasticOperator(
   client: KubeClient,
@@ -56,31 +61,17 @@ function nextStatus(
   object: JsonObject,
   play: { readonly readyAt: Map<string, number>; readonly takesMs: number },
 ): ElasticStatus | undefined {
-  const observedGeneration = numberAt(object, "metadata", "generation") ?? 0;
-  const key = `${textAt(object, "metadata", "uid") ?? ""} ${observedGeneration}`;
-  if (isDone(object, observedGeneration)) return undefined;
+  const done = elasticProgress(object, true);
+  if (Object.entries(done).every(([field, value]) => valueAt(object, "status", field) === value)) {
+    return undefined;
+  }
+  const key = `${uidOf(object)} ${generationOf(object)}`;
   const readyAt = play.readyAt.get(key);
   if (readyAt === undefined) {
     play.readyAt.set(key, Date.now() + play.takesMs);
-    return { observedGeneration, health: "yellow", phase: "ApplyingChanges" };
+    return elasticProgress(object, false);
   }
   if (Date.now() < readyAt) return undefined;
   play.readyAt.delete(key);
-  const version = textAt(object, "spec", "version");
-  return {
-    observedGeneration,
-    health: "green",
-    phase: "Ready",
-    ...(version === undefined ? {} : { version }),
-  };
-}
-
-function isDone(object: JsonObject, generation: number): boolean {
-  const status = object["status"];
-  return (
-    isJsonObject(status) &&
-    numberAt(status, "observedGeneration") === generation &&
-    textAt(status, "phase") === "Ready" &&
-    textAt(status, "version") === textAt(object, "spec", "version")
-  );
+  return done;
 }

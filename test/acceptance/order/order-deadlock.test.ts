@@ -64,7 +64,7 @@ describeReal("a circle that what runs closes", () => {
     const kibana = elasticTarget("Kibana", namespace, "ui");
     await stack.commit(manifestFiles(...pair(NEW)));
     await rollOutAll(stack, [es, kibana]);
-    await rollOut(kibana, { health: "yellow", phase: "ApplyingChanges" });
+    await rollOut(kibana, { count: 2, availableNodes: 1 });
     const id = elasticId("Elasticsearch", namespace, "logs");
     await stack.commit(
       lowered({ kibana: `ConfigMap/${namespace}/rules`, rules: `${id}@8.19 - 8.20` }),

@@ -35,7 +35,7 @@ describeReal("versions that go down", () => {
       "Kibana/ui",
     ]);
     // The lowest version is the old one already, but not all of it has got there.
-    await rollOut(apm, { phase: "ApplyingChanges" });
+    await rollOut(apm, { count: 2, availableNodes: 1 });
     await passes(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
 

@@ -1,21 +1,13 @@
-import { numberAt, textAt } from "../../../src/core/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
-import { type ElasticStatus, setElasticStatus } from "./set-elastic-status.ts";
+import { type ElasticStatus, elasticProgress, setElasticStatus } from "./set-elastic-status.ts";
 
 /** The operator has rolled this object out: it runs the version of its live spec everywhere and has seen all of it. */
 export async function rollOut(target: Target, changed: ElasticStatus = {}): Promise<void> {
   const live = await admin().get(target);
-  const version = textAt(live, "spec", "version");
-  await setElasticStatus(admin(), target, {
-    ...(version === undefined ? {} : { version }),
-    health: "green",
-    phase: "Ready",
-    observedGeneration: numberAt(live, "metadata", "generation") ?? 0,
-    ...changed,
-  });
+  await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...changed });
 }
 
 /** Passes until the stack is in sync, while the operator rolls out whatever of these objects is there. */

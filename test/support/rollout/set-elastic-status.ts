@@ -1,12 +1,36 @@
-import type { JsonObject } from "../../../src/core/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../src/core/object/json.ts";
 import type { KubeClient, Target } from "../cluster/kube-client.ts";
 
 /** What an operator of the Elastic kinds says about one object. */
 export interface ElasticStatus {
   readonly version?: string;
   readonly health?: "green" | "yellow" | "red";
+  /** Of the kinds that have a version, only Elasticsearch has a phase. */
   readonly phase?: string;
+  /** The pods of its Deployment, old and new. Elasticsearch has no such count. */
+  readonly count?: number;
+  readonly availableNodes?: number;
   readonly observedGeneration?: number;
+}
+
+/**
+ * What ECK reports of an object during a rollout and after it. A kind that runs a Deployment stays green, because its old pods
+ * serve until the new ones are ready: only a surplus pod shows the rollout.
+ */
+export function elasticProgress(object: JsonObject, isDone: boolean): ElasticStatus {
+  const observedGeneration = numberAt(object, "metadata", "generation") ?? 0;
+  const version = isDone ? textAt(object, "spec", "version") : undefined;
+  const common = { observedGeneration, ...(version !== undefined && { version }) };
+  if (object["kind"] === "Elasticsearch") {
+    return isDone
+      ? { ...common, health: "green", phase: "Ready" }
+      : { ...common, health: "yellow", phase: "ApplyingChanges" };
+  }
+  const count = numberAt(object, "spec", "count") ?? 1;
+  if (isDone) return { ...common, health: "green", count, availableNodes: count };
+  return textAt(object, "status", "version") === undefined
+    ? { ...common, health: "red", count }
+    : { ...common, health: "green", count: count + 1, availableNodes: count };
 }
 
 /** Plays the operator: writes the given status fields through `/status`, as field manager `elastic-operator`. */
