@@ -237,7 +237,9 @@ export class StateStore {
     const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
     // A stack that never wrote anything has no members among the kinds that cannot be listed.
     const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
-    const kinds = isNew ? [] : [...found.kinds, ...found.unknown, ...found.unanswered];
+    // After a rename, the earlier inventory says which of the forbidden kinds have members.
+    const forbidden = earlier.length === 0 ? found.unknown : [];
+    const kinds = isNew ? [] : [...found.kinds, ...forbidden, ...found.unanswered];
     const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];
     return { ...(earlier[0] ?? EMPTY_PARENT), scope: scopes.reduce(uniteScopes) };
   }
