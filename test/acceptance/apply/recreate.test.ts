@@ -171,7 +171,9 @@ describeReal("objects that cannot be changed", () => {
       ({ user, resource, verb }) =>
         user === stack.user.name && resource === "deployments" && verb !== "watch",
     );
-    const told = own.filter(({ verb, code }) => verb !== "get" && code < 300).map(briefEntry);
+    const told = own
+      .filter(({ verb, code }) => !["get", "list"].includes(verb) && code < 300)
+      .map(briefEntry);
     expect(told).toEqual([
       "create deployments dry-run 201",
       "delete deployments/web 200",
