@@ -87,13 +87,13 @@ async function commitAndApply(stack: TestStack, objects: readonly JsonObject[]):
   await until(stack, objects[0] ?? {}, new RegExp(`"appliedRevision":"${revision}"`));
 }
 
-function kibana(config: string): JsonObject {
+function kibana(config: string, image = ""): JsonObject {
   const podTemplate = { spec: { volumes: [{ name: "extra", configMap: { name: config } }] } };
   return {
     apiVersion: "kibana.k8s.elastic.co/v1",
     kind: "Kibana",
     metadata: { name: "solo" },
-    spec: { version: "9.4.0", count: 2, podTemplate },
+    spec: { version: "9.4.0", count: 2, image, podTemplate },
   };
 }
 
@@ -128,8 +128,8 @@ describeReal("a custom resource that runs pods", () => {
     const owner = await live(stack, after);
     await warn(owner, "Unhealthy", "cannot reach https://elastic:hunter2hunter2@es\nagain");
     await operate(owner, kibanaPods("extra-2", "kibana:crash-9.4.0"));
-    clock.advance(60_000);
-    await until(stack, after, /Deployment solo-kb|CrashLoopBackOff/);
+    await until(stack, after, /CrashLoopBackOff/);
+    clock.advance(10_000);
     const { cause } = await until(stack, after, /"phase":"Stalled"/);
     expect(cause).toMatchObject({ reason: "CrashLoopBackOff" });
     expect(cause?.pod).toMatch(/^solo-kb-/);
@@ -138,6 +138,11 @@ describeReal("a custom resource that runs pods", () => {
     expect(await stepOfFollower(stack)).toBe("one");
     expect(await admin().find(targetIn(stack.namespace, old))).toBeDefined();
 
+    // The pods that still crash after the fix is applied are no failure of the fix.
+    const fixed = kibana("extra-2", "kibana:9.4.0");
+    await commitAndApply(stack, [fixed]);
+    await rollOut(targetIn(stack.namespace, fixed));
+    await until(stack, fixed, /"ApplyingChanges".*its operator has not updated its workloads yet/);
     await operate(owner, kibanaPods("extra-2", "kibana:9.4.0"));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(await stepOfFollower(stack)).toBe("two");
@@ -176,14 +181,17 @@ describeReal("a custom resource that runs pods", () => {
   test("is judged through the custom resources that it owns, without a catalogue entry", async () => {
     const [app, part] = ["App.chain.test.lockstep.dev", "Part.chain.test.lockstep.dev"];
     await Promise.all([serve(app, OPEN), serve(part, OPEN)]);
-    const stack = await openTestStack();
+    const clock = stoppedClock();
+    const stack = await openTestStack({ clock });
     const [top, link] = [resource(app, "shop", {}), resource(part, "shop-web", {})];
     await commitAndApply(stack, [top, follower(`${app}/shop`, "one")]);
     await operate(await live(stack, top), link);
     const broken = { containers: [{ name: "web", image: "web:broken-1" }] };
     await operate(await live(stack, link), deployment("web", { pod: broken }));
     await report(stack, top, READY);
-    const { cause } = await until(stack, top, /ImagePullBackOff/);
+    await until(stack, top, /ImagePullBackOff/);
+    clock.advance(10_000);
+    const { cause } = await until(stack, top, /"phase":"Stalled"/);
     expect(cause?.pod).toMatch(/^web-/);
     expect(await admin().find(targetIn(stack.namespace, follower("", "")))).toBeUndefined();
 

@@ -7,7 +7,10 @@ import { findWriteTime } from "../../rollout/write-times.ts";
 import { ask, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 
-/** How long a failure that an operator reports must last before it counts. Operators also report what they retry at once. */
+/**
+ * How long the failure of a custom resource must last before it counts. Operators also report errors that they retry at once,
+ * and replace a failing workload in several steps.
+ */
 const ERROR_GRACE_MS = 10_000;
 
 /** `managedFields` has whole seconds. */
@@ -22,10 +25,8 @@ export function findFailureTime(
   { knownMs, nowMs }: { readonly knownMs: number | undefined; readonly nowMs: number },
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
-  if (isBuiltInKind(object) || verdict.cause !== undefined) {
-    return Math.min(knownMs ?? nowMs, nowMs);
-  }
-  // A command that makes a single pass remembers nothing, but the failure is at least as old as the last write.
+  if (isBuiltInKind(object)) return knownMs ?? nowMs;
+  // A command that makes a single pass remembers nothing, so the resource's last write stands for the start.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
   return knownMs ?? sinceMs + ERROR_GRACE_MS;
 }

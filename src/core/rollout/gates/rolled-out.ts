@@ -65,7 +65,9 @@ export function assessReady(party: Party): Verdict {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
   const health = party.memos.call(assessHealth, party.reading);
-  return withRecreation(party, health.kind === "ok" ? (party.lag ?? OK) : health);
+  // While the operator lags, its pods are those of the previous spec, whether they are ready or failing.
+  const isOfPods = health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
+  return withRecreation(party, isOfPods ? (party.lag ?? health) : health);
 }
 
 /**

@@ -3,7 +3,7 @@ import { isBuiltInKind } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
 import { isObserved, notObservedText } from "../observed-generation.ts";
 import { assessTemplate } from "../owned/template-source.ts";
-import { assessReplicaSets, findWorkloads } from "../owned/workloads.ts";
+import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import type { RolloutReading } from "../reading.ts";
 import { failed, firstShut, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
@@ -22,12 +22,17 @@ export function assessOwned(
     return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
   }
   const workloads = findWorkloads(reading);
-  const verdicts = workloads.map((each) => withName(each, assessWorkload(each)));
+  const template = assessTemplate(reading, workloads);
+  // Until the operator has seen a new template, its workloads say nothing about that.
+  if (template.kind === "waiting" && template.reason === "NotObserved") return template;
+  const verdicts = workloads
+    .filter((each) => !isOldReplicaSet(each))
+    .map((each) => withName(each, assessWorkload(each)));
   return firstShut([
     ...verdicts.filter(({ kind }) => kind === "failed"),
     ...verdicts,
     assessReplicaSets(workloads),
-    assessTemplate(reading, workloads),
+    template,
     ...owned.objects
       .filter((each) => !isBuiltInKind(each))
       .map((each) => assessLink(each, reading)),

@@ -1,7 +1,7 @@
 import { type Json, type JsonObject, listAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { idOf } from "../../object/live-object.ts";
-import { findWorkloads } from "../owned/workloads.ts";
+import { findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { findPodRevisions, presentReplicaSet } from "../pods/revisions.ts";
 import type { RolloutReading } from "../reading.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status.ts";
@@ -38,7 +38,7 @@ export function findStallCause(reading: RolloutReading): StallCause | undefined 
 
 /** The status of a custom resource names no pod, so one that is merely not ready is worth naming too. */
 function findOwnedCause(reading: RolloutReading): StallCause | undefined {
-  const workloads = findWorkloads(reading);
+  const workloads = findWorkloads(reading).filter((each) => !isOldReplicaSet(each));
   const causes = workloads.flatMap((each) => findStallCause(each) ?? []);
   if (causes.length > 0) return causes.find(isFailFast) ?? causes[0];
   const pod = workloads

@@ -1,7 +1,7 @@
 import { groupBy } from "../../base/group-by.ts";
 import { countText } from "../../base/text.ts";
 import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
-import { canonicalText, type JsonObject, numberAt, objectAt, textAt } from "../../object/json.ts";
+import { canonicalText, numberAt, objectAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../object/live-object.ts";
 import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
@@ -33,19 +33,19 @@ export function findWorkloads(reading: RolloutReading): readonly RolloutReading[
 function isRunning(reading: RolloutReading): boolean {
   const { object } = reading;
   const family = workloadFamilyOf(object);
-  if (family === "ReplicaSet") return !isScaledDown(object) || ownPods(reading).length > 0;
-  if (family !== "Pod") return true;
+  if (family !== "Pod") return !isOldReplicaSet(reading) || ownPods(reading).length > 0;
   return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
 }
 
-function isScaledDown(workload: JsonObject): boolean {
-  return numberAt(workload, "spec", "replicas") === 0;
+/** Its pods only have to go, so their state does not matter. */
+export function isOldReplicaSet({ object }: RolloutReading): boolean {
+  return workloadFamilyOf(object) === "ReplicaSet" && numberAt(object, "spec", "replicas") === 0;
 }
 
 /** An operator that manages ReplicaSets itself has rolled out when each selector is left with the pods of one template. */
 export function assessReplicaSets(workloads: readonly RolloutReading[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
-  const old = replicaSets.find(({ object }) => isScaledDown(object));
+  const old = replicaSets.find(isOldReplicaSet);
   if (old !== undefined) {
     const pods = countText(ownPods(old).length, "old pod");
     return waiting("RollingOut", `ReplicaSet ${idOf(old.object).name}: ${pods} remaining`);

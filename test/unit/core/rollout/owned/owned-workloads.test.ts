@@ -115,6 +115,17 @@ describe("a custom resource whose operator reports ready", () => {
     expect(judge(owning(THING, objects))).toBe(expected);
   });
 
+  test("does not fail for a crashing pod of a ReplicaSet that is scaled down", () => {
+    const [old = {}, last = {}] = replicaSet("a", { replicas: 0 });
+    const status = { ...objectAt(old, "status"), replicas: 1 };
+    const reading = owning(ROLLOUT, [
+      { ...old, status },
+      { ...last, status: yaml(CRASHING) },
+    ]);
+    expect(judge(reading)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
+    expect(findStallCause(reading)).toBeUndefined();
+  });
+
   test("may keep a ReplicaSet for a rollback", () => {
     const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
     expect(judge(owning(ROLLOUT, [...kept, ...replicaSet("b")]))).toBe("ok");
