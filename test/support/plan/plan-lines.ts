@@ -30,7 +30,9 @@ function briefObject(plan: ObjectPlan): string {
       ({ to, reason, have, want }) => `${short(objectKey(to))} ${reason} ${have}<${want}`,
     ),
     ...(plan.refusal === undefined ? [] : [`refused ${plan.refusal.code}`]),
-    ...plan.conditions.map(({ type }) => type).filter((type) => type !== "Drifted"),
+    ...plan.conditions
+      .map(({ type }) => type)
+      .filter((type) => type !== "Drifted" && type !== "Waiting"),
     ...plan.drifts.map(({ drift, action }) =>
       [drift.class, drift.path, drift.manager && `by ${drift.manager}`, action]
         .filter((part) => part !== "")

@@ -45,12 +45,12 @@ describe("planPass, kinds of which the config says something", () => {
       ],
     },
     {
-      title: "one that says failed",
+      title: "one that has just begun to say failed",
       status: { phase: "Down" },
       written: rule,
       lines: [
-        "keep Thing.example.com/shop/t [Stalled]",
-        `hold ConfigMap/shop/c: Thing.example.com/shop/t Stalled the health rule reports a failure: status.phase is "Down"<ready [DelayingChanges]`,
+        "keep Thing.example.com/shop/t [ApplyingChanges]",
+        `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule reports a failure: status.phase is "Down"<ready [DelayingChanges]`,
       ],
     },
     {
