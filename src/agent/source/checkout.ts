@@ -171,6 +171,7 @@ export function describeCheckOut(
     capabilities: async () => cluster.readCapabilities(false),
     now: () => read.clock.now(),
     path: config.source.path,
+    conventions: config.source.conventions,
     reportsPath: config.reports.path,
     defaultNamespace: config.namespace,
     associations: config.associations,

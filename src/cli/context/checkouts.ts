@@ -71,6 +71,7 @@ async function checkOutTip(
       helm: stack.helm,
       now: outside.now,
       path: stack.source.path,
+      conventions: stack.source.conventions,
       reportsPath: stack.reports.path,
       defaultNamespace: stack.namespace,
       associations: stack.associations,

@@ -8,6 +8,7 @@ import type { ReceiverConfig } from "../documents/notification.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
 import type { VersionPath } from "../graph/declared-version.ts";
+import type { Conventions } from "../manifest/files/conventions.ts";
 import type { AllowRule } from "../ownership/rules/allow-rules.ts";
 import { compilePattern } from "../ownership/rules/field-managers.ts";
 import type { IgnoreRule } from "../released/released-path.ts";
@@ -211,6 +212,8 @@ export interface SourceConfig extends SourceRef {
   /** An HTTPS or SSH URL, or a folder (bare or not) relative to the config file. */
   readonly url: string;
   readonly githubApp?: GitHubAppConfig | undefined;
+  /** The tool whose rules for excluding files apply. */
+  readonly conventions?: Conventions | undefined;
   /** The repository may lag behind the commit that the cluster records. */
   readonly mirror?: boolean | undefined;
   readonly sshKeyFile?: string | undefined;

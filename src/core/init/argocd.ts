@@ -65,6 +65,7 @@ function mapApplication(object: JsonObject): Mapping {
       url: spec.text("source.repoURL") ?? "",
       ...refOf(spec.text("source.targetRevision") ?? "HEAD", notes),
       path: plainFolder(spec.text("source.path") ?? ""),
+      conventions: "argocd",
     },
     namespace: spec.text("destination.namespace"),
     prune: spec.value("syncPolicy.automated.prune") === true ? undefined : { enabled: false },

@@ -25,7 +25,7 @@ const ADVICE = {
   suspend: "Flux is not applying it, so Git may be ahead of the cluster",
   secretRef: "set source.tokenFile, or source.sshKeyFile and source.knownHostsFile",
   verify: "set source.verify.keysFile",
-  ignore: "move the patterns into .lockstepignore",
+  ignore: "move the patterns into the .sourceignore at the repository's root",
 };
 
 /** @see https://fluxcd.io/flux/components/kustomize/kustomizations/ */
@@ -61,6 +61,7 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
       url: repository.text("url") ?? "",
       ...ref,
       path: plainFolder(spec.text("path") ?? ""),
+      conventions: "flux",
     },
     namespace: target,
     serviceAccount: account && `${home || "default"}/${account}`,

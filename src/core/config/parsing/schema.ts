@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
+import { CONVENTIONS } from "../../manifest/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkDuration } from "../values/duration.ts";
 import {
@@ -119,6 +120,7 @@ const source = section({
   semver: text(checkSemverRange).optional(),
   commit: text(checkCommit).optional(),
   path: text(CHECK_TEXT.folder).default("."),
+  conventions: z.enum(CONVENTIONS).optional(),
   username: plain.optional(),
   tokenFile: plain.optional(),
   tokenEnv: plain.optional(),

@@ -69,7 +69,7 @@ describe("from Flux", () => {
         {
           name: "apps",
           mode: "observe",
-          source: { url, branch: "master", path: "apps/prod" },
+          source: { url, branch: "master", path: "apps/prod", conventions: "flux" },
           serviceAccount: "team/deployer",
           prune: { enabled: false },
           substitute: {
@@ -89,6 +89,7 @@ describe("from Flux", () => {
     expect(imported(FLUX_IMPORTER, kustomization(), repository({ ref })).stacks[0].source).toEqual({
       url,
       path: ".",
+      conventions: "flux",
       ...selected,
     });
   });
@@ -159,7 +160,7 @@ describe("from Argo CD", () => {
         name: "shop",
         mode: "observe",
         namespace: "shop",
-        source: { url, branch: "main", path: "shop" },
+        source: { url, branch: "main", path: "shop", conventions: "argocd" },
         helm: { releaseName: "shop", valuesFiles: ["prod.yaml"], values: { a, b: a } },
         ignore: [{ path: "/spec/replicas", kinds: ["Deployment.apps"] }],
       },
