@@ -4,11 +4,14 @@ import { shortCommit } from "../../base/text.ts";
 import { isLastApplied } from "../../documents/drift-entries.ts";
 import { showPath } from "../../documents/redaction.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
+import { explainCause } from "../../messages/blockers.ts";
 import { explainSkip } from "../../messages/outcomes.ts";
 import type { JsonObject } from "../../object/json.ts";
+import { isBuiltInKind } from "../../object/kind-family.ts";
 import { annotationOf, labelOf } from "../../object/live-object.ts";
 import { objectKey } from "../../object/object-id.ts";
 import { readablePath } from "../../object/pointer.ts";
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { VersionReading } from "../../rollout/versions/running.ts";
 import { carriesWanted } from "../desired/live-match.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
@@ -18,6 +21,7 @@ import { type Condition, isBeside } from "../model/plan.ts";
 import { findKeepingFault } from "../policy/keep.ts";
 import { findOtherAgent } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
+import type { PhaseDecision } from "./phase.ts";
 import { describeRestart } from "./restarts.ts";
 
 /** What is to be known of an object beside its phase. */
@@ -40,6 +44,20 @@ export function describeConditions(
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, look),
   ];
+}
+
+/** A pod that cannot be scheduled or created stalls a workload only at the progress deadline, but it is named at once. */
+export function describeStuckPod(
+  { key }: ObjectCase,
+  { phase, progress }: PhaseDecision,
+  look: Look,
+): readonly Condition[] {
+  if (phase !== "ApplyingChanges" || progress === undefined) return [];
+  const reading = look.readings.get(key);
+  // The phase of a custom resource already says what it waits for.
+  if (reading === undefined || !isBuiltInKind(reading.object)) return [];
+  const cause = findStallCause(reading);
+  return cause === undefined ? [] : [{ type: "Waiting", message: explainCause(cause) }];
 }
 
 /** Who set it and until when; and what was meant to skip it and does not. */

@@ -28,7 +28,7 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
-import { describeConditions } from "./conditions.ts";
+import { describeConditions, describeStuckPod } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
 import { choosePhase } from "./phase.ts";
@@ -58,6 +58,7 @@ export function describePlan(item: ObjectCase, world: World, decision: Decision)
     blockers: decision.blockers,
     conditions: [
       ...phase.conditions,
+      ...describeStuckPod(item, phase, world.look),
       ...describeConditions(item, made, { versions, look: world.look }),
       ...fight.conditions,
       ...pace.conditions,
