@@ -44,7 +44,7 @@ export class Memory {
     return { fights: renderFights(this.fights), restarts: renderFights(repeated) };
   }
 
-  /** Whether a rejected write is about to be retried, because a pruned object may have freed its port, name or quota. */
+  /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
   isRetryingAfterPrune(nowMs: number): boolean {
     return [...this.#notable.values()].some(
       ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > nowMs,

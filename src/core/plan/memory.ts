@@ -20,6 +20,7 @@ import {
   type WriteRefusal,
 } from "./model/look.ts";
 import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";
+import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
 /** First and longest wait before a refused write is tried again, in milliseconds; doubled at each refusal. */
 const BACK_OFF = {
@@ -28,7 +29,8 @@ const BACK_OFF = {
   never: { firstMs: 600_000, longestMs: 600_000 },
 } as const;
 
-const AFTER_DELETE_MS = 2_000;
+/** How long a quota or an admission cache may lag behind a write. */
+const LAG_MS = 2_000;
 
 /** With the object that the server returned for a write. */
 type Outcome = StepResult & { readonly object?: JsonObject };
@@ -42,10 +44,20 @@ export function learnChanges(
   const orphans = plan.orphans
     .filter(({ action }) => action !== "keep")
     .map(({ ref }) => objectKey(ref.id));
+  const hasWebhookChanged = [...plan.active, ...plan.orphans].some(
+    ({ ref }) =>
+      isWebhookConfiguration(ref.id) &&
+      ["written", "deleted"].includes(outcomes.get(objectKey(ref.id))?.kind ?? ""),
+  );
   const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
     const memory = noteOrphans(learnOutcome(each, outcomes.get(key), look), orphans);
     if (memory.refused === undefined) return [key, memory] as const;
+    if (hasWebhookChanged && memory.refused.refusal.code === "webhook-failed") {
+      // The API server takes a moment to load the new configuration.
+      const retry = { attempts: 0, retryAtMs: look.nowMs + LAG_MS, isOutdated: true } as const;
+      return [key, { ...memory, refused: { ...memory.refused, ...retry } }] as const;
+    }
     const targets = look.memos.call(indexEdges, look.desired.graph.edges).get(key) ?? [];
     const isUnblocked = targets.some(
       ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
@@ -209,10 +221,13 @@ function backOff(
   look: Look,
 ): Pick<ObjectMemory, "refused"> {
   const before = look.memory.get(objectKey(id))?.refused;
-  // A quota or a webhook's cache can lag behind the delete, so the next attempt comes soon.
-  if (before !== undefined && isOrphanGone(before, look)) {
+  // A sync waits for attempt 0. After a webhook's first failure, that gives it a pass to repair the webhook or report a deadlock.
+  const isNewOutage =
+    refusal.code === "webhook-failed" &&
+    (before?.refusal.code !== refusal.code || before.isOutdated === true);
+  if (isNewOutage || (before !== undefined && isOrphanGone(before, look))) {
     return {
-      refused: { intentHash, refusal, attempts: 0, retryAtMs: look.nowMs + AFTER_DELETE_MS },
+      refused: { intentHash, refusal, attempts: 0, retryAtMs: look.nowMs + LAG_MS },
     };
   }
   const attempts = before?.intentHash === intentHash ? before.attempts + 1 : 1;

@@ -255,6 +255,8 @@ export interface ObjectMemory {
         readonly retryAtMs: number;
         /** Orphans that were still there. Each may hold a port, a name or a quota, so its removal ends the wait. */
         readonly orphans?: readonly ObjectKey[];
+        /** A webhook configuration has changed since, so the next attempt may succeed. */
+        readonly isOutdated?: true;
       }
     | undefined;
   /** Fingerprint of the rollout when it last moved, for the progress deadline. */

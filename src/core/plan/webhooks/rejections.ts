@@ -76,7 +76,7 @@ function findRejection(key: ObjectKey, world: World): Rejection | undefined {
 function findWriteError({ key, memory, wanted }: ObjectCase, { look }: World): string | undefined {
   const { refused } = memory;
   const answer = look.dryRuns.get(preflightKey(key, wanted.hash));
-  if (answer?.kind === "accepted") return undefined;
+  if (answer?.kind === "accepted" || refused?.isOutdated === true) return undefined;
   const refusal = answer?.refusal ?? refused?.refusal;
   return refusal?.code === "webhook-failed" ? refusal.message : undefined;
 }
