@@ -96,6 +96,8 @@ export interface DeleteRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
+  /** What the object owns is left in place. Otherwise it is deleted first. */
+  readonly keepsDependents?: boolean;
 }
 
 export interface ApplyAnswer {

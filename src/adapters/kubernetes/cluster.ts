@@ -208,7 +208,8 @@ export class KubernetesCluster implements ClusterPort {
     return answer.body;
   }
 
-  async delete({ ref, uid, resourceVersion, mayWrite }: DeleteRequest): Promise<void> {
+  async delete(request: DeleteRequest): Promise<void> {
+    const { ref, uid, resourceVersion, mayWrite, keepsDependents = false } = request;
     const answer = await this.#client.send({
       method: "DELETE",
       mayWrite,
@@ -216,7 +217,7 @@ export class KubernetesCluster implements ClusterPort {
       body: {
         apiVersion: "v1",
         kind: "DeleteOptions",
-        propagationPolicy: "Foreground",
+        propagationPolicy: keepsDependents ? "Orphan" : "Foreground",
         preconditions: { uid, resourceVersion },
       },
     });

@@ -95,10 +95,9 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   const { ref, why, transfer, intent } = step;
   let { live } = step;
   if (why === "recreate" && live !== undefined) {
-    return remove(
-      { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite },
-      cluster,
-    );
+    const guards = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
+    const pods = step.keepsPods === true ? { keepsDependents: true } : {};
+    return remove({ ref, ...guards, ...pods }, cluster);
   }
   let isHalfDone = false;
   try {

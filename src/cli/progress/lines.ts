@@ -15,6 +15,7 @@ import {
 } from "../../core/documents/status-predicates.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/messages/objects.ts";
 import { explainSkip } from "../../core/messages/outcomes.ts";
+import { findNewActions } from "../../core/status/required-actions.ts";
 import {
   describeBlocker,
   describeChange,
@@ -192,6 +193,11 @@ function tellObject(
       plural: `are held (${each.reason})`,
     })),
     ...(hasMoved ? tellPhase(object, { name, isApplied, nowMs: step.nowMs }) : []),
+    ...findNewActions(object, before).map(({ type, message }) => ({
+      name,
+      text: `has the condition ${type}: ${message}`,
+      plural: `have the condition ${type}`,
+    })),
   ];
 }
 

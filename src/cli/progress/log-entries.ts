@@ -4,6 +4,8 @@ import { findChangedObjects } from "../../core/documents/status-predicates.ts";
 import { explainCause, explainHeld } from "../../core/messages/blockers.ts";
 import { explainEdit } from "../../core/messages/drift.ts";
 import { describeProblem, describeRefusal } from "../../core/messages/errors.ts";
+import { explainDataLoss } from "../../core/messages/outcomes.ts";
+import { findNewActions } from "../../core/status/required-actions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";
@@ -83,7 +85,9 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
     previous?.orphans,
     ({ id, action }) => `${id} ${action}`,
   )) {
-    log.info(`orphan: ${orphan.reason}`, { stack, object: orphan.id, action: orphan.action });
+    const { id: object, action, reason, dataLoss } = orphan;
+    const message = `orphan: ${reason}${explainDataLoss(orphan)}`;
+    log[dataLoss === undefined ? "info" : "warn"](message, { stack, object, action });
   }
 }
 
@@ -102,6 +106,12 @@ function logObjects(log: LogPort, { previous, next }: StatusChange): void {
       action,
       phase,
     });
+  }
+  const before = new Map(replaced.map((each) => [each.id, each]));
+  for (const object of changed) {
+    for (const { type, message } of findNewActions(object, before.get(object.id))) {
+      log.warn(message, { stack: next.name, object: object.id, condition: type });
+    }
   }
 }
 

@@ -93,8 +93,8 @@ function listTables(review: Review): readonly Table[] {
     {
       title: "Removed from Git",
       rows: orphans.map(
-        ({ id, action, reason, confirm }) =>
-          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}${confirm === undefined ? "" : " once confirmed"}`,
+        ({ id, action, reason, confirm, dataLoss }) =>
+          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}${confirm === undefined ? "" : " once confirmed"}${dataLoss === undefined ? "" : `. **This deletes data:** ${markdownSentence(dataLoss)}`}`,
       ),
     },
   ];

@@ -110,7 +110,7 @@ export function summarizeReview(review: Review): string {
   const counts = [...new Set(verbs)].map(
     (verb) => `${verbs.filter((each) => each === verb).length} to ${verb}`,
   );
-  return (
-    [...(errors === 0 ? [] : [countText(errors, "error")]), ...counts].join(", ") || "no changes"
-  );
+  const text = [...(errors === 0 ? [] : [countText(errors, "error")]), ...counts].join(", ");
+  const losesData = review.orphans.some(({ dataLoss }) => dataLoss !== undefined);
+  return losesData ? `${text}; this deletes data` : text || "no changes";
 }

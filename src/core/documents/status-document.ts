@@ -83,6 +83,8 @@ const condition = z.object({
     "Hook",
     "RestartDue",
     "RestartsSlowed",
+    /** Kubernetes does not continue until a person runs the command in the message. */
+    "ActionRequired",
   ]),
   since: z.string(),
   message: z.string(),
@@ -223,6 +225,8 @@ export const orphanSchema = z.object({
   reason: z.string(),
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   hook: z.literal(true).exactOptional(),
+  /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
+  dataLoss: z.string().exactOptional(),
   /** The revision that a person may confirm (`lockstep sync --confirm-prune`), where only that is missing. */
   confirm: z.string().exactOptional(),
   /** What its annotation said when Git last had it; left out: it had none. */

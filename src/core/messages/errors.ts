@@ -32,7 +32,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "not-ours": "",
   forbidden: "grant the account this permission",
   invalid: "correct the manifest",
-  immutable: "restore the old value in Git or delete the object",
+  immutable: "to keep the object as it is, put its live value in Git",
   "too-large": "reduce its size",
   quota: "raise the quota or reduce usage; will retry",
   "not-found": "",

@@ -63,8 +63,20 @@ function obstacleOf(
 
 /** What becomes of a member that Git no longer has, after its name: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
-  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
+  orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "dataLoss">,
   tense: "done" | "planned" = "done",
+): string {
+  return `${explainFate(orphan, tense)}${explainDataLoss(orphan)}`;
+}
+
+/** The warning to append to what is said of an orphan; empty if its deletion loses no data. */
+export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): string {
+  return dataLoss === undefined ? "" : `; this deletes data: ${dataLoss}`;
+}
+
+function explainFate(
+  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
+  tense: "done" | "planned",
 ): string {
   const why = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {

@@ -19,6 +19,7 @@ import {
   type Plan,
   type Question,
 } from "./model/plan.ts";
+import { withDataLoss } from "./policy/data-loss.ts";
 import { decidePrune } from "./prune/orphans.ts";
 import { findIdleRules } from "./result/idle-rules.ts";
 
@@ -84,7 +85,9 @@ const UNDECIDED: Decided = { objects: [], active: [], orphans: [], forgotten: []
 function decideAll(state: PlanState): Decided {
   const { world } = state;
   const { objects, active } = state.readDecisions();
-  const orphans = [...decidePrune(world), ...planHookDeletes(world)];
+  const orphans = [...decidePrune(world), ...planHookDeletes(world)].map((each) =>
+    withDataLoss(each, world.look),
+  );
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));
   const deadlocks = findDeadlocks(world, orphans);

@@ -184,13 +184,21 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
   const id = objectKey(ref.id);
   const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
   const hook = orphan.hook === true ? { hook: orphan.hook } : {};
+  const loss = orphan.dataLoss === undefined ? {} : { dataLoss: orphan.dataLoss };
   const result = record.results.get(id);
   if (result?.kind !== "refused") {
     const writes = describeWrites(orphan, record);
     const asked = confirm === undefined ? {} : { confirm };
-    return { id, action, ...writes, reason, ...asked, ...mode, ...hook };
+    return { id, action, ...writes, reason, ...asked, ...mode, ...hook, ...loss };
   }
-  return { id, action: "hold", reason: maskMessage(result.refusal).message, ...mode, ...hook };
+  return {
+    id,
+    action: "hold",
+    reason: maskMessage(result.refusal).message,
+    ...mode,
+    ...hook,
+    ...loss,
+  };
 }
 
 /** Of a preview alone: there no step has a result. Of a suspended stack nothing is sent. */

@@ -12,6 +12,7 @@ import { areSourcesFresh } from "../restart/sources.ts";
 import { answerRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
+import { canKeepPods, findClaimsHold } from "../statefulsets/claims.ts";
 import {
   decidePreflight,
   isKnownImmutable,
@@ -120,6 +121,13 @@ interface WriteQuestion extends Pick<PreflightQuestion, "item" | "write" | "drif
 
 function decideWrite(question: WriteQuestion, world: World): Decision {
   const { item, write } = question;
+  const claimsHold = write.kind === "change" ? findClaimsHold(item, world) : undefined;
+  if (claimsHold !== undefined) return { ...question.before, refusal: claimsHold };
+  return decideAttempt(question, world);
+}
+
+function decideAttempt(question: WriteQuestion, world: World): Decision {
+  const { item, write } = question;
   const isRecreatable = mayRecreate(item, write, world.look.rules);
   const waiting = findBackOff(item, write, world);
   if (waiting !== undefined && !(isRecreatable && isWayToRecreation(waiting))) {
@@ -217,7 +225,8 @@ function decideRecreation(
   if (probe === undefined) return { ...held, isAsking: true };
   if (probe.kind === "impossible") return { ...held, refusal: explainKept(seen.refusal, probe) };
   const step = planStep(item, { ...write, drift, after: gates.after }, world.look);
-  return { ...held, refusal: undefined, step: { ...step, why: "recreate", transfer: [] } };
+  const pods = canKeepPods(item) ? { keepsPods: true } : {};
+  return { ...held, refusal: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
 }
 
 /** That it cannot be changed is why it is made anew; only when the new one was refused, too, does it wait. */

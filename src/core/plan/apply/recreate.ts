@@ -1,16 +1,14 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
-import { CATALOGUE } from "../../catalogue/catalogue.ts";
-import { compileExpression } from "../../catalogue/schema/entries.ts";
-import { evaluateExpression } from "../../expression/evaluation.ts";
-import { isJsonEqual, type JsonObject, objectAt } from "../../object/json.ts";
+import { isJsonEqual, objectAt } from "../../object/json.ts";
 import { annotationOf } from "../../object/live-object.ts";
-import { kindKey, type ObjectId } from "../../object/object-id.ts";
 import { ask, type World } from "../context/world.ts";
 import type { IntendedWrite, Intent } from "../desired/intent.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import { probeBody, withoutHeld } from "../desired/request-body.ts";
 import { type ProbeAnswer, RECREATION, type StackRules, type WriteRefusal } from "../model/look.ts";
+import { findDataLoss } from "../policy/data-loss.ts";
 import { findKeepingMark, isProtectedKind } from "../policy/keep.ts";
+import { canKeepPods, replaceCommand } from "../statefulsets/claims.ts";
 
 /**
  * Whether Git lets an object be deleted and made anew where the server does not let it be changed. Only for what Git changed:
@@ -38,22 +36,7 @@ function findProtection(
   }
   const mark = [manifest.body, live].map((each) => each && findKeepingMark(each)).find(Boolean);
   if (mark !== undefined) return mark;
-  return live === undefined ? undefined : findDataLoss(manifest.id, live, rules);
-}
-
-const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
-
-/** A configured entry replaces the catalogue's. An exception whose result is unknown does not apply. */
-function findDataLoss(
-  id: ObjectId,
-  live: JsonObject,
-  { neverRecreate = [] }: StackRules,
-): string | undefined {
-  const entry = [...neverRecreate, ...NEVER_RECREATED].find(({ kind }) => kind === kindKey(id));
-  const unless = compileExpression(entry?.unless);
-  return unless !== undefined && evaluateExpression(unless, live) === "true"
-    ? undefined
-    : entry?.reason;
+  return live === undefined ? undefined : findDataLoss(live, rules);
 }
 
 /** A dry-run create of the new one beside the old one, of this very pass: a delete rests on nothing older. */
@@ -94,9 +77,13 @@ export function asOfCreate(refusal: WriteRefusal): WriteRefusal {
 
 function helpText(item: ObjectCase, rules: StackRules): string {
   const protection = findProtection(item, rules);
-  return protection === undefined
-    ? `this ${item.manifest.id.kind} field is immutable; set ${ALLOWED} in Git to delete and recreate the object`
-    : `Lockstep will not recreate it: ${protection}`;
+  const help =
+    protection === undefined
+      ? `this ${item.manifest.id.kind} field is immutable; set ${ALLOWED} in Git to delete and recreate the object`
+      : `Lockstep will not recreate it: ${protection}`;
+  return item.live !== undefined && canKeepPods(item)
+    ? `${help}; to replace it by hand and keep its pods and claims, run: ${replaceCommand(item.live)}`
+    : help;
 }
 
 /** The server says of some kinds only that their spec cannot be changed: which field Git changed is said here. */

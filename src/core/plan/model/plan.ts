@@ -93,6 +93,8 @@ export interface WriteStep {
   readonly restartsFor: readonly ObjectKey[];
   /** It leaves out what others changed: afterwards the object is not known to carry the intent. */
   readonly isPartial?: boolean;
+  /** With `recreate`: its pods keep running, and the new object adopts them. */
+  readonly keepsPods?: boolean;
 }
 
 /** A request on the live object is answered: its annotation goes, after the object's step where there is one. */
@@ -205,6 +207,8 @@ export interface OrphanPlan {
   readonly confirm?: string;
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   readonly hook?: true;
+  /** Which data is deleted with it, unless it is kept. */
+  readonly dataLoss?: string;
   /** What its annotation said when Git last had it, as far as that is remembered. */
   readonly ownMode?: Mode | "none";
   /** Other stacks of the config for which it waits. */

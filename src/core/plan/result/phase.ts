@@ -14,6 +14,7 @@ import type { ObjectCase } from "../desired/object-case.ts";
 import type { Look, ObjectMemory } from "../model/look.ts";
 import { type Condition, isOfNoChange } from "../model/plan.ts";
 import type { Decision } from "./decision.ts";
+import { findManualSteps, type ManualStep } from "./manual-steps.ts";
 import { explainStall, findFailureTime, type Unready } from "./stall.ts";
 
 /** How long a kind that never writes status stays `ApplyingChanges` before it counts as `Ready` with `HealthUnknown`. */
@@ -43,7 +44,24 @@ export function choosePhase(item: ObjectCase, decision: Decision, world: World):
   const reading = world.look.readings.get(item.key);
   const isWaiting = item.isPending && !isSettledByOthers(item, world.look.memos);
   if (reading === undefined || isWaiting) return still("Pending");
-  return phaseOfRollout(item, reading, world);
+  return withManualSteps(
+    phaseOfRollout(item, reading, world),
+    findManualSteps(item, reading, world),
+  );
+}
+
+/** A step without which nothing moves is the cause of a stall, unless a pod of the new template has failed. */
+function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]): PhaseDecision {
+  if (steps.length === 0) return decision;
+  const hasFailedPod = (decision.cause?.pod ?? "") !== "";
+  const cause = hasFailedPod ? undefined : steps.find((each) => each.cause !== undefined)?.cause;
+  const conditions = steps
+    .filter((each) => cause === undefined || each.cause !== cause)
+    .map(({ message }): Condition => ({ type: "ActionRequired", message }));
+  const noted = { ...decision, conditions: [...decision.conditions, ...conditions] };
+  return cause === undefined
+    ? noted
+    : { ...noted, phase: "Stalled", cause, lookAgainAtMs: undefined };
 }
 
 function still(phase: Phase): PhaseDecision {

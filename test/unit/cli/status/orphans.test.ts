@@ -35,6 +35,12 @@ test.each<Row>([
     to: [orphan("a", "prune", "")],
     told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted"],
   },
+  {
+    title: "one takes data with it",
+    from: [],
+    to: [{ ...orphan("a", "prune", ""), dataLoss: "all of it" }],
+    told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],
+  },
 ])("progress, $title", ({ from, to, told }) => {
   const before = stackStatus({ inSync: false, orphans: from });
   const next = stackStatus({ inSync: false, orphans: to });

@@ -43,6 +43,13 @@ test.each(["```", "`````", "\r```", "/merge", "  /close now", "\u001b[2J"])(
   },
 );
 
+test("a prune that deletes data says so in its row and in the summary", () => {
+  const orphans = [{ id: "Namespace/old", action: "hold", reason: "", dataLoss: "all of it" }];
+  const text = renderReview("Plan", reviewPlan({ ...emptyStatus("shop"), orphans }));
+  expect(text).toContain("**1 to prune; this deletes data**");
+  expect(text).toMatch(/is \*\*pruned\*\*\. \*\*This deletes data:\*\* .*all of it/);
+});
+
 test("the order has no column for waits if nothing waits", () => {
   expect(render(1, "a")).toContain("| Step | Object | Action |\n");
 });

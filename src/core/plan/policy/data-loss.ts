@@ -1,0 +1,39 @@
+import { CATALOGUE } from "../../catalogue/catalogue.ts";
+import { compileExpression } from "../../catalogue/schema/entries.ts";
+import { evaluateExpression } from "../../expression/evaluation.ts";
+import type { JsonObject } from "../../object/json.ts";
+import { idOf } from "../../object/live-object.ts";
+import { kindKey, objectKey } from "../../object/object-id.ts";
+import { findLive, type Look, type StackRules } from "../model/look.ts";
+import type { OrphanPlan } from "../model/plan.ts";
+
+const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
+
+const BUILT_IN: ReadonlyMap<string, string> = new Map([
+  ["CustomResourceDefinition.apiextensions.k8s.io", "all objects of its kind would be deleted too"],
+  ["Namespace", "everything in it would be deleted too"],
+  ["PersistentVolume", "its storage would be deleted too, unless its reclaim policy is Retain"],
+  ["PersistentVolumeClaim", "its volume would be deleted too, unless the reclaim policy is Retain"],
+]);
+
+/**
+ * Which data is deleted with a live object; `undefined` if none is known to be. A configured entry of `neverRecreate` replaces the
+ * catalogue's. An exception whose result is unknown does not apply.
+ */
+export function findDataLoss(
+  live: JsonObject,
+  { neverRecreate = [] }: StackRules,
+): string | undefined {
+  const key = kindKey(idOf(live));
+  const entry = [...neverRecreate, ...NEVER_RECREATED].find(({ kind }) => kind === key);
+  const unless = compileExpression(entry?.unless);
+  const isSafe = unless !== undefined && evaluateExpression(unless, live) === "true";
+  return BUILT_IN.get(key) ?? (isSafe ? undefined : entry?.reason);
+}
+
+/** Says which data is deleted with an orphan, also while its deletion waits. */
+export function withDataLoss(orphan: OrphanPlan, look: Look): OrphanPlan {
+  const live = orphan.action === "keep" ? undefined : findLive(objectKey(orphan.ref.id), look);
+  const dataLoss = live && findDataLoss(live, look.rules);
+  return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
+}

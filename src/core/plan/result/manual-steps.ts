@@ -1,0 +1,36 @@
+import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
+import type { RolloutReading } from "../../rollout/reading.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
+import type { World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import { explainOutdatedClaims } from "../statefulsets/claims.ts";
+
+/** Something that Kubernetes leaves to a person. */
+export interface ManualStep {
+  /** Names the objects and the command. */
+  readonly message: string;
+  /** Set if waiting is known not to help. */
+  readonly cause: StallCause | undefined;
+}
+
+export function findManualSteps(
+  item: ObjectCase,
+  reading: RolloutReading,
+  world: World,
+): readonly ManualStep[] {
+  const steps: ManualStep[] = [];
+  const claims = explainOutdatedClaims(item, world);
+  if (claims !== undefined) {
+    steps.push({ message: claims, cause: { pod: "", reason: "ClaimsDiffer", message: claims } });
+  }
+  const unreplaced = findUnreplacedPods(reading);
+  if (unreplaced !== undefined) {
+    const { message, blocking } = unreplaced;
+    const [stuck] = blocking.flatMap(
+      (object) => findStallCause({ ...reading, object, pods: [] }) ?? [],
+    );
+    steps.push({ message, cause: stuck && { ...stuck, message } });
+  }
+  return steps;
+}

@@ -1,0 +1,240 @@
+import { groupBy } from "../../base/group-by.ts";
+import {
+  claimNameOf,
+  claimTemplatesOf,
+  findPodOfClaim,
+  ordinalsOf,
+} from "../../object/claim-templates.ts";
+import {
+  isJsonEqual,
+  type Json,
+  type JsonObject,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../object/json.ts";
+import { idOf } from "../../object/live-object.ts";
+import { objectKey } from "../../object/object-id.ts";
+import { parseQuantity } from "../../object/quantity.ts";
+import { findParty, type World } from "../context/world.ts";
+import type { ObjectCase } from "../desired/object-case.ts";
+import type { WriteRefusal } from "../model/look.ts";
+
+/** Claims in one message. The others are named once these are dealt with. */
+const NAMES_MAX = 10;
+
+const SIZE = ["spec", "resources", "requests", "storage"] as const;
+
+/** Why a claim does not satisfy a template. `size`: the request that would. */
+interface Difference {
+  readonly text: string;
+  readonly size?: string;
+}
+
+interface Mismatch extends Difference {
+  readonly claim: string;
+  readonly pod: string;
+  readonly remedy: "grow" | "delete" | "none";
+}
+
+/**
+ * Holds a change of a StatefulSet's claim templates while its bound claims do not satisfy the new ones. Kubernetes uses a
+ * template only for claims that do not exist yet, so recreating the StatefulSet would not change them.
+ */
+export function findClaimsHold(item: ObjectCase, world: World): WriteRefusal | undefined {
+  const { live, wanted } = item;
+  if (live === undefined) return undefined;
+  const changed = claimTemplatesOf(wanted.expected).flatMap((template) => {
+    const before = findTemplate(live, template);
+    const difference = before === undefined ? undefined : compare(before, template, before);
+    return difference === undefined ? [] : [{ ...difference, template }];
+  });
+  if (changed.length === 0) return undefined;
+  const related = findParty(world, item.manifest.id).reading?.related;
+  const mismatches =
+    related === undefined
+      ? changed.flatMap((each) => presumeMismatches(live, each))
+      : findMismatches(live, claimTemplatesOf(wanted.expected), { related, world }).filter(
+          ({ remedy }) => remedy !== "delete",
+        );
+  if (mismatches.length === 0) return undefined;
+  const replace = replaceCommand(live);
+  const isStuck = mismatches.some(({ remedy }) => remedy === "none");
+  const next = isStuck
+    ? `restore the old value in Git, or apply the templates to new claims only: ${replace}`
+    : `then apply the templates, which stops no pod: ${replace}`;
+  const parts = [
+    "Git changed spec.volumeClaimTemplates, which does not change existing claims",
+    ...(related === undefined ? ["the agent cannot list claims, so it goes by the templates"] : []),
+    describe(mismatches, live),
+    ...(isStuck || related === undefined ? [next] : []),
+  ];
+  return { code: "immutable", message: parts.join("; "), retry: "after-change" };
+}
+
+/** What to do about claims that do not satisfy the templates of the live StatefulSet, as after it was replaced. */
+export function explainOutdatedClaims({ key, live }: ObjectCase, world: World): string | undefined {
+  const templates = live === undefined ? [] : claimTemplatesOf(live);
+  if (live === undefined || templates.length === 0) return undefined;
+  const related = world.look.readings.get(key)?.related ?? [];
+  const mismatches = findMismatches(live, templates, { related, world });
+  if (mismatches.length === 0) return undefined;
+  const next = mismatches.some(({ remedy }) => remedy === "none")
+    ? "; move the data to new claims, or make the template in Git match them"
+    : "";
+  return `${describe(mismatches, live)}${next}`;
+}
+
+/** Fields that the API server does not let change, with their defaults. */
+const IDENTITY = { selector: null, serviceName: "", podManagementPolicy: "OrderedReady" };
+
+/** Whether the pods of a StatefulSet fit its replacement, which then adopts them: it has claim templates, with the same names. */
+export function canKeepPods({ live, wanted }: ObjectCase): boolean {
+  if (live === undefined) return false;
+  const [before = [], after = []] = [live, wanted.expected].map((each) =>
+    claimTemplatesOf(each).map(claimNameOf).toSorted(),
+  );
+  return (
+    before.length > 0 &&
+    isJsonEqual(before, after) &&
+    Object.entries(IDENTITY).every(([field, usual]) =>
+      isJsonEqual(
+        valueAt(live, "spec", field) ?? usual,
+        valueAt(wanted.expected, "spec", field) ?? usual,
+      ),
+    )
+  );
+}
+
+/** Deletes a StatefulSet without its pods and claims. The next pass creates it from Git. */
+export function replaceCommand(set: JsonObject): string {
+  const { name, namespace } = idOf(set);
+  return `kubectl delete statefulset ${name} -n ${namespace} --cascade=orphan`;
+}
+
+function findTemplate(set: JsonObject, like: Json): Json | undefined {
+  return claimTemplatesOf(set).find((each) => claimNameOf(each) === claimNameOf(like));
+}
+
+/** A claim that Git defines itself is not judged by a template. */
+function findMismatches(
+  set: JsonObject,
+  templates: readonly Json[],
+  { related, world }: { readonly related: readonly JsonObject[]; readonly world: World },
+): readonly Mismatch[] {
+  const claims = related.filter((each) => each["kind"] === "PersistentVolumeClaim");
+  return templates.flatMap((template) =>
+    claims.flatMap((claim) => {
+      const pod = findPodOfClaim(set, template, claimNameOf(claim));
+      const difference = compare(claim, template, findTemplate(set, template));
+      if (pod === undefined || difference === undefined) return [];
+      if (world.cases.has(objectKey(idOf(claim)))) return [];
+      return [{ ...withRemedy(claim, difference, related), claim: claimNameOf(claim), pod }];
+    }),
+  );
+}
+
+function presumeMismatches(
+  set: JsonObject,
+  { template, ...difference }: Difference & { readonly template: Json },
+): readonly Mismatch[] {
+  const { start, count } = ordinalsOf(set);
+  const remedy = difference.size === undefined ? "none" : "grow";
+  return Array.from({ length: Math.min(count, PRESUMED_MAX) }, (_, index) => {
+    const pod = `${idOf(set).name}-${start + index}`;
+    return { ...difference, claim: `${claimNameOf(template)}-${pod}`, pod, remedy };
+  });
+}
+
+const PRESUMED_MAX = 1_000;
+
+/** A request is a minimum, and claims are often grown beyond it. A larger claim differs only if Git has just lowered the request. */
+function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
+  const fixed = compareFixed(claim, template);
+  if (fixed !== undefined) return { text: `${fixed}, which cannot be changed` };
+  const [have, want, earlier] = [claim, template, before].map((each) =>
+    parseQuantity(valueAt(each, ...SIZE)),
+  );
+  if (have === undefined || want === undefined) return undefined;
+  const size = sizeOf(template);
+  const text = `size ${sizeOf(claim)}, but Git says ${size}`;
+  if (have < want) return { text, size };
+  return have > want && want < (earlier ?? 0)
+    ? { text: `${text}, and a claim cannot shrink` }
+    : undefined;
+}
+
+function sizeOf(claim: Json): string {
+  const size = valueAt(claim, ...SIZE);
+  return typeof size === "string" ? size : JSON.stringify(size);
+}
+
+/** A template that names no class accepts any, because a claim gets the default class of its time. */
+function compareFixed(claim: Json, template: Json): string | undefined {
+  const className = textAt(template, "spec", "storageClassName");
+  if (className !== undefined && className !== classOf(claim)) {
+    return `storage class "${classOf(claim)}", but Git says "${className}"`;
+  }
+  const [modes = [], wanted = []] = [claim, template].map((each) =>
+    textsAt(each, "spec", "accessModes").toSorted(),
+  );
+  if (!isJsonEqual(modes, wanted)) {
+    return `access mode ${modes.join("+")}, but Git says ${wanted.join("+")}`;
+  }
+  const [mode, wantedMode] = [claim, template].map(
+    (each) => textAt(each, "spec", "volumeMode") ?? "Filesystem",
+  );
+  return mode === wantedMode ? undefined : `volume mode ${mode}, but Git says ${wantedMode}`;
+}
+
+function classOf(claim: Json): string {
+  return (
+    textAt(claim, "metadata", "annotations", "volume.beta.kubernetes.io/storage-class") ??
+    textAt(claim, "spec", "storageClassName") ??
+    ""
+  );
+}
+
+/** The API server lets a claim grow only if it is bound and its class allows that. A class that is not seen may. */
+function withRemedy(
+  claim: JsonObject,
+  { text, size }: Difference,
+  related: readonly JsonObject[],
+): Omit<Mismatch, "claim" | "pod"> {
+  if (textAt(claim, "status", "phase") === "Pending") return { text, remedy: "delete" };
+  if (size === undefined) return { text, remedy: "none" };
+  const name = classOf(claim);
+  const classes = related.filter((each) => each["kind"] === "StorageClass");
+  const found = classes.find((each) => idOf(each).name === name);
+  if (name === "" || (found === undefined && classes.length > 0)) {
+    return { text: `${text}, and a claim without a StorageClass cannot grow`, remedy: "none" };
+  }
+  return found === undefined || found["allowVolumeExpansion"] === true
+    ? { text, size, remedy: "grow" }
+    : { text: `${text}, and StorageClass ${name} does not allow expansion`, remedy: "none" };
+}
+
+function describe(mismatches: readonly Mismatch[], set: JsonObject): string {
+  const named = mismatches
+    .toSorted((a, b) => a.claim.length - b.claim.length || (a.claim < b.claim ? -1 : 1))
+    .slice(0, NAMES_MAX);
+  const groups = groupBy(named, ({ remedy, text }) => `${remedy} ${text}`);
+  const more = mismatches.length - named.length;
+  return [
+    ...[...groups.values()].map((group) => describeGroup(group, idOf(set).namespace)),
+    ...(more > 0 ? [`${more} more differ too`] : []),
+  ].join("; ");
+}
+
+function describeGroup(group: readonly Mismatch[], namespace: string): string {
+  const names = group.map(({ claim }) => claim);
+  const { text, size, remedy } = group[0] ?? {};
+  const subject = names.length === 1 ? `claim ${names[0]} has` : `claims ${names.join(", ")} have`;
+  if (remedy === "grow") {
+    const patch = JSON.stringify({ spec: { resources: { requests: { storage: size } } } });
+    return `${subject} ${text}; run: kubectl patch pvc ${names.join(" ")} -n ${namespace} -p '${patch}'`;
+  }
+  if (remedy !== "delete") return `${subject} ${text}`;
+  const targets = [...names.map((name) => `pvc/${name}`), ...group.map(({ pod }) => `pod/${pod}`)];
+  return `${subject} ${text}; a claim that is still Pending holds no data, so run: kubectl delete ${targets.join(" ")} -n ${namespace}`;
+}

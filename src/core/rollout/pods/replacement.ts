@@ -1,0 +1,68 @@
+import { ordinalsOf } from "../../object/claim-templates.ts";
+import { type JsonObject, numberAt, textAt } from "../../object/json.ts";
+import { workloadFamilyOf } from "../../object/kind-family.ts";
+import { idOf, isTerminating } from "../../object/live-object.ts";
+import { isObserved } from "../observed-generation.ts";
+import type { RolloutReading } from "../reading.ts";
+import { conditionStatus } from "../status.ts";
+import { findPodRevisions } from "./revisions.ts";
+
+/** Pods in one message. */
+const NAMES_MAX = 5;
+
+/** Pods of an older template that their controller does not replace. */
+export interface UnreplacedPods {
+  /** Those that are not ready, and so stop a StatefulSet's rollout. */
+  readonly blocking: readonly JsonObject[];
+  /** With the command that deletes the next one. */
+  readonly message: string;
+}
+
+/**
+ * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady` those that are not ready,
+ * because the controller replaces no pod until all are. A pod below the partition would only come back as it is.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
+ */
+export function findUnreplacedPods(reading: RolloutReading): UnreplacedPods | undefined {
+  const { object } = reading;
+  const isOnDelete = textAt(object, "spec", "updateStrategy", "type") === "OnDelete";
+  const family = workloadFamilyOf(object);
+  const isOrdered =
+    family === "StatefulSet" && textAt(object, "spec", "podManagementPolicy") !== "Parallel";
+  if (family === undefined || !(isOnDelete || isOrdered) || !isObserved(reading)) return undefined;
+  const old = findPodRevisions(reading).old.filter((pod) => !isTerminating(pod));
+  const unready = old.filter((pod) => conditionStatus(pod, "Ready") !== "True");
+  if (isOnDelete) {
+    const pods = [...unready, ...old.filter((pod) => !unready.includes(pod)).toReversed()];
+    const why = "update strategy OnDelete replaces no pods; delete them one at a time";
+    return describe(pods, why, []);
+  }
+  const blocking = unready.filter((pod) => isToBeUpdated(pod, object));
+  const why =
+    "a StatefulSet does not replace a pod that is not ready; unless it recovers, delete it";
+  return describe(blocking, why, blocking);
+}
+
+function isToBeUpdated(pod: JsonObject, set: JsonObject): boolean {
+  const { start, count } = ordinalsOf(set);
+  const index = Number(idOf(pod).name.split("-").at(-1)) - start;
+  const partition = numberAt(set, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
+  return index >= partition && index < count;
+}
+
+function describe(
+  pods: readonly JsonObject[],
+  why: string,
+  blocking: readonly JsonObject[],
+): UnreplacedPods | undefined {
+  const ids = pods.map(idOf);
+  const [first] = ids;
+  if (first === undefined) return undefined;
+  const names = ids.slice(0, NAMES_MAX).map(({ name }) => name);
+  const more = ids.length > NAMES_MAX ? ` and ${ids.length - NAMES_MAX} more` : "";
+  const subject =
+    ids.length === 1 ? `pod ${first.name} has` : `pods ${names.join(", ")}${more} have`;
+  const command = `kubectl delete pod ${first.name} -n ${first.namespace}`;
+  return { blocking, message: `${subject} an older template, and ${why}: ${command}` };
+}

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { logPass } from "../../../../src/cli/progress/log-entries.ts";
+import type { StackStatus } from "../../../../src/core/documents/status-document.ts";
+import { NOW_MS, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+
+function warningsOf(previous: StackStatus, next: StackStatus): readonly string[] {
+  const warnings: string[] = [];
+  const log = {
+    debug: () => undefined,
+    info: () => undefined,
+    warn: (message: string) => void warnings.push(message),
+    error: () => undefined,
+  };
+  logPass(log, { previous, next, steps: [], times: { nowMs: NOW_MS, startedAtMs: NOW_MS } });
+  return warnings;
+}
+
+test("a prune that deletes data is a warning", () => {
+  const orphan = { id: "Namespace/old", action: "prune", reason: "removed from Git" };
+  const orphans = [orphan, { ...orphan, id: "Namespace/full", dataLoss: "all of it" }];
+  expect(warningsOf(stackStatus(), stackStatus({ orphans }))).toEqual([
+    "orphan: removed from Git; this deletes data: all of it",
+  ]);
+});
+
+test("a required action is a warning, once", () => {
+  const conditions = [{ type: "ActionRequired", since: "", message: "delete it" }] as const;
+  function asking(): StackStatus {
+    return stackStatus({ objects: [objectStatus("StatefulSet.apps/shop/db", { conditions })] });
+  }
+  expect(warningsOf(stackStatus(), asking())).toEqual(["delete it"]);
+  expect(warningsOf(asking(), asking())).toEqual([]);
+});

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import { uidOf } from "../../../../../src/core/object/live-object.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyOf, lookOf, readingOf } from "../../../../support/plan/look-builder.ts";
+
+const STATUSES: Readonly<Record<string, JsonObject>> = {
+  ready: { conditions: [{ type: "Ready", status: "True" }] },
+  unready: {},
+  crashing: { containerStatuses: [{ state: { waiting: { reason: "CrashLoopBackOff" } } }] },
+  unschedulable: { conditions: [{ type: "PodScheduled", status: "False" }] },
+};
+
+const ON_DELETE = "updateStrategy: {type: OnDelete}";
+
+test.each([
+  ["StatefulSet", "", "ready crashing", "Stalled", "db-1"],
+  ["StatefulSet", "", "unschedulable ready", "Stalled", "db-0"],
+  ["StatefulSet", "", "ready unready", "ApplyingChanges", "db-1"],
+  ["StatefulSet", "", "ready ready", "ApplyingChanges", undefined],
+  ["StatefulSet", "podManagementPolicy: Parallel", "ready crashing", "ApplyingChanges", undefined],
+  [
+    "StatefulSet",
+    "updateStrategy: {rollingUpdate: {partition: 1}}",
+    "crashing ready",
+    "ApplyingChanges",
+    undefined,
+  ],
+  ["StatefulSet", ON_DELETE, "ready ready", "ApplyingChanges", "db-1"],
+  ["StatefulSet", ON_DELETE, "crashing ready", "ApplyingChanges", "db-0"],
+  ["DaemonSet", ON_DELETE, "ready", "ApplyingChanges", "db-0"],
+  ["DaemonSet", "", "crashing", "ApplyingChanges", undefined],
+])("a %s {%s} with old pods that are %s is %s, and names %s", (...row) => {
+  const [kind, spec, states, phase, name] = row;
+  const git = manifest(`${kind}.apps/shop/db`, {
+    annotations: { "deprecated.daemonset.template.generation": "2" },
+    spec: `{replicas: 2, selector: {matchLabels: {app: db}}, ${spec}}`,
+  });
+  const live = withStatus(appliedAt(git), { observedGeneration: 1, updateRevision: "new" });
+  const pods = states.split(" ").map((state, index) => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {
+      name: `db-${index}`,
+      namespace: "shop",
+      labels: { app: "db", "controller-revision-hash": "old", "pod-template-generation": "1" },
+      ownerReferences: [{ uid: uidOf(live), controller: true }],
+    },
+    status: STATUSES[state] ?? {},
+  }));
+  const look = lookOf({ git: [git], before: [git], live: [live] });
+  const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), pods }]]);
+  const [plan] = decide({ ...look, readings }).plan.objects;
+  const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
+  expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([
+    phase,
+    name,
+  ]);
+});

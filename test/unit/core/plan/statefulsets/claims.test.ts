@@ -1,0 +1,117 @@
+import { describe, expect, test } from "vitest";
+import type { Manifest } from "../../../../../src/core/manifest/manifest.ts";
+import type { JsonObject } from "../../../../../src/core/object/json.ts";
+import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, keyOf, lookOf, readingOf } from "../../../../support/plan/look-builder.ts";
+
+const DB = "StatefulSet.apps/shop/db";
+
+function claimSpec(storage: string, more: JsonObject = {}): JsonObject {
+  const resources = { requests: { storage } };
+  return { accessModes: ["ReadWriteOnce"], storageClassName: "disks", resources, ...more };
+}
+
+function set(spec: JsonObject, more: JsonObject = {}, name = "data"): Manifest {
+  const volumeClaimTemplates = [{ metadata: { name }, spec }];
+  return manifest(DB, {
+    annotations: { "lockstep.dev/recreate": "allowed" },
+    spec: JSON.stringify({ replicas: 2, volumeClaimTemplates, ...more }),
+  });
+}
+
+function claims(spec: JsonObject, phase = "Bound"): readonly JsonObject[] {
+  return ["data-db-0", "data-db-1", "data-db-2"].map((name) => ({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, namespace: "shop" },
+    spec,
+    status: { phase },
+  }));
+}
+
+function disks(allowVolumeExpansion: boolean): JsonObject {
+  const metadata = { name: "disks" };
+  return { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata, allowVolumeExpansion };
+}
+
+function planOf(
+  before: Manifest,
+  after: Manifest,
+  related: readonly JsonObject[] | undefined,
+): ObjectPlan | undefined {
+  const live = appliedAt(before);
+  const look = lookOf({ git: [after], before: [before], live: [live] });
+  const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), related }]]);
+  const refuse = { [`ask preflight ${DB}`]: "immutable" };
+  return decide({ ...look, readings }, { refuse }).plan.objects[0];
+}
+
+const [SMALL, LARGE] = [claimSpec("1Gi"), claimSpec("2Gi")];
+const GROW = `kubectl patch pvc data-db-0 data-db-1 -n shop -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'`;
+const NO_CLASS = { storageClassName: "" };
+
+describe("a change of a StatefulSet's claim templates", () => {
+  test.each<[string, JsonObject, JsonObject, readonly JsonObject[], string]>([
+    ["larger", SMALL, LARGE, [disks(true)], GROW],
+    ["larger, with classes that cannot be read", SMALL, LARGE, [], GROW],
+    ["larger, in a fixed class", SMALL, LARGE, [disks(false)], "does not allow expansion"],
+    [
+      "larger, without a class",
+      claimSpec("1Gi", NO_CLASS),
+      claimSpec("2Gi", NO_CLASS),
+      [],
+      "without a StorageClass cannot grow",
+    ],
+    ["smaller", LARGE, SMALL, [disks(true)], "cannot shrink"],
+    ["another class", SMALL, claimSpec("2Gi", { storageClassName: "fast" }), [], 'says "fast"'],
+    [
+      "another access mode",
+      SMALL,
+      claimSpec("1Gi", { accessModes: ["ReadWriteMany"] }),
+      [],
+      "says ReadWriteMany",
+    ],
+    ["another volume mode", SMALL, claimSpec("1Gi", { volumeMode: "Block" }), [], "says Block"],
+  ])("%s: it is held, and names the claims", (...row) => {
+    const [, before, after, classes, advice] = row;
+    const plan = planOf(set(before), set(after), [...claims(before), ...classes]);
+    expect([plan?.phase, plan?.step]).toEqual(["Stalled", undefined]);
+    expect(plan?.refusal?.message).toContain("claims data-db-0, data-db-1 have");
+    expect(plan?.refusal?.message).toContain(advice);
+    expect(plan?.refusal?.message.includes("kubectl patch")).toBe(advice === GROW);
+  });
+
+  test("without the right to list claims, it gives both commands", () => {
+    const message = planOf(set(SMALL), set(LARGE), undefined)?.refusal?.message;
+    expect(message).toContain(GROW);
+    expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
+  });
+
+  test.each<[string, Manifest, readonly JsonObject[], true | undefined]>([
+    ["the claims have grown", set(LARGE), claims(claimSpec("2048Mi")), true],
+    ["the claims are larger still", set(LARGE), claims(claimSpec("3Gi")), true],
+    ["the claims are not bound", set(LARGE), claims(SMALL, "Pending"), true],
+    ["a template is renamed", set(LARGE, {}, "other"), claims(SMALL), undefined],
+    ["the Service changes too", set(LARGE, { serviceName: "b" }), claims(LARGE), undefined],
+  ])("when %s, it is recreated", (_what, after, related, keepsPods) => {
+    const step = planOf(set(SMALL), after, related)?.step;
+    expect([step?.why, step?.keepsPods]).toEqual(["recreate", keepsPods]);
+  });
+});
+
+test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
+  ["smaller claims", claims(SMALL), GROW],
+  [
+    "smaller claims that are not bound",
+    claims(SMALL, "Pending"),
+    "kubectl delete pvc/data-db-0 pvc/data-db-1 pod/db-0 pod/db-1 -n shop",
+  ],
+  ["larger claims", claims(claimSpec("3Gi")), undefined],
+  ["claims that cannot be listed", undefined, undefined],
+])("an applied StatefulSet with %s", (_what, related, command) => {
+  const plan = planOf(set(LARGE), set(LARGE), related);
+  expect(plan?.phase === "Stalled").toBe(command !== undefined);
+  expect(plan?.cause?.message.split("run: ")[1]).toBe(command);
+});
