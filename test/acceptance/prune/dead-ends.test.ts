@@ -140,6 +140,7 @@ describeReal("Pruning without dead ends", () => {
       await passes(stack, 2);
       const live = await Promise.all(dropped.map(async (each) => findLive(stack, each)));
       expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
+      if (pods !== "no pods") await operate(owner, deployment("orders-broker"));
       await reportReady(targetIn(stack.namespace, changed));
       expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     },
