@@ -12,12 +12,12 @@ const SELDOM = 'schedule: "0 0 1 1 *"';
 /** The first lists count as on their way until they are let in. */
 function holdLists(gate: {
   isOpen: boolean;
-  onChange: () => void;
+  handlers: (() => void)[];
 }): (to: ClusterPort) => ClusterPort {
   return (cluster) => ({
     ...interpose(cluster, {}),
     follow(selection, onChange): Following {
-      gate.onChange = onChange;
+      gate.handlers.push(() => onChange(undefined));
       const following = cluster.follow(selection, onChange);
       return {
         selection,
@@ -34,7 +34,7 @@ function holdLists(gate: {
 
 describeReal("The first look at the cluster", () => {
   test("B13: a commit that comes while the first lists are on their way is taken without another event", async () => {
-    const gate = { isOpen: false, onChange: (): void => undefined };
+    const gate = { isOpen: false, handlers: [] as (() => void)[] };
     const before = await openTestStack();
     await before.commit(manifestFiles(settings("colours", { sky: "blue" })));
     expect((await before.sync()).inSync).toBe(true);
@@ -49,7 +49,7 @@ describeReal("The first look at the cluster", () => {
     const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
     await eventually("the new commit is seen", () => stack.stack.source.tip === commit);
     gate.isOpen = true;
-    gate.onChange();
+    for (const handler of gate.handlers) handler();
 
     await stack.until("it is in force", ({ revision, inSync }) => revision === commit && inSync);
     const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
