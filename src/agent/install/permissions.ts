@@ -232,7 +232,8 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
       kind,
       namespace,
       verbs: WATCH,
-      isOptional: true,
+      // A gate stays closed while a custom resource's running version is unknown.
+      isOptional: !isCustomKind(id),
     }));
     return hasPods ? [...watchNeeds(id, [parseKind("Pod")]), ...related] : related;
   });
