@@ -15,6 +15,7 @@ export class Memory {
   /** The few entries with a fight, restarts, a finished Job or a backoff. */
   readonly #notable = new Map<ObjectKey, ObjectMemory>();
   #stored: FightTexts = EMPTY_PARENT;
+  #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
     this.#onChange = onChange;
@@ -45,10 +46,15 @@ export class Memory {
   }
 
   /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
-  isRetryingAfterPrune(nowMs: number): boolean {
+  get isRetrying(): boolean {
     return [...this.#notable.values()].some(
-      ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > nowMs,
+      ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,
     );
+  }
+
+  /** Retries that were due at that time have been planned. */
+  notePlanned(atMs: number): void {
+    this.#plannedAtMs = atMs;
   }
 
   set(key: ObjectKey, entry: ObjectMemory | undefined): void {

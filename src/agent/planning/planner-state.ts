@@ -150,6 +150,7 @@ export class PlannerState {
   learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
     this.external.retain(plan.outside);
     this.#podUsers.note(plan, look.nowMs);
+    this.memory.notePlanned(look.nowMs);
     for (const [key, entry] of learnChanges(plan, results, look)) {
       this.memory.set(key, entry);
       this.receipts.note(key, entry);

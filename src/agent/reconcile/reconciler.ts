@@ -167,7 +167,7 @@ export class Reconciler {
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
     if (this.dependencies.isWaiting) return false;
-    if (this.planning.memory.isRetryingAfterPrune(this.setup.ports.clock.now())) return false;
+    if (this.planning.memory.isRetrying) return false;
     return (
       source.tip !== "" &&
       (status.revision === source.tip || source.isTipRejected) &&
@@ -353,7 +353,7 @@ export class Reconciler {
       planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
       requeues: execution.isMoving || plan.active.some(({ isUnsettled }) => isUnsettled),
-      requeueAtMs: this.#nextTime(plan.lookAgainAtMs),
+      requeueAtMs: this.#nextTime(plan.lookAgainAtMs, planned.look.nowMs),
       waits: findWaits(plan, planned.look, this.dependencies.awaited),
     };
   }
@@ -392,13 +392,14 @@ export class Reconciler {
   }
 
   /** The earliest of the plan's timer, the retries and the end of a suspension. */
-  #nextTime(plannedMs: number | undefined): number | undefined {
+  #nextTime(plannedMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
     const future = [
-      Date.parse(this.state.suspension?.until ?? ""),
-      ...this.planning.memory.retryTimesMs,
-    ].filter((atMs) => atMs > nowMs);
+      ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
+      // A retry that became due during the pass has not been made.
+      ...[...this.planning.memory.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
+    ];
     const first = [plannedMs, retryAtMs, this.dependencies.retryAtMs, ...future].reduce<number>(
       (earliest, atMs) => Math.min(earliest, atMs ?? Infinity),
       Infinity,

@@ -196,7 +196,6 @@ function tellObject(
     ...findNewActions(object, before).map(({ type, message }) => ({
       name,
       text: `has the condition ${type}: ${message}`,
-      plural: `have the condition ${type}`,
     })),
   ];
 }
