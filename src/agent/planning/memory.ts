@@ -73,9 +73,12 @@ export class Memory {
         this.#update(object.id, () => ({
           appliedRevision: object.appliedRevision,
           ownMode: ownModeOf(object),
+          unappliedMark: object.unappliedMark,
         }));
       }
-      for (const { id, mode } of status.orphans) this.#update(id, () => ({ ownMode: mode }));
+      for (const { id, mode, unappliedMark } of status.orphans) {
+        this.#update(id, () => ({ ownMode: mode, unappliedMark }));
+      }
       this.#stored = EMPTY_PARENT;
     }
     for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));

@@ -134,6 +134,8 @@ const object = z.object({
   mode: mode.exactOptional(),
   /** What says so, where the mode is said: its annotation, its kind or the stack. */
   modeFrom: z.enum(["object", "kind", "stack"]).exactOptional(),
+  /** A mark against deletion that is in Git and not yet on the live object. */
+  unappliedMark: z.string().exactOptional(),
   /** A person's label on the live object: nothing of it is written. */
   skip: skipSchema.exactOptional(),
   /** Managers that own it so far, when this sync takes it over. */
@@ -229,6 +231,8 @@ export const orphanSchema = z.object({
   dataLoss: z.string().exactOptional(),
   /** The revision that a person may confirm (`lockstep sync --confirm-prune`), where only that is missing. */
   confirm: z.string().exactOptional(),
+  /** The mark that keeps it, although it never reached the live object. */
+  unappliedMark: z.string().exactOptional(),
   /** What its annotation said when Git last had it; left out: it had none. */
   mode: mode.exactOptional(),
 });

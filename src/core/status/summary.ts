@@ -189,7 +189,17 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
   if (result?.kind !== "refused") {
     const writes = describeWrites(orphan, record);
     const asked = confirm === undefined ? {} : { confirm };
-    return { id, action, ...writes, reason, ...asked, ...mode, ...hook, ...loss };
+    return {
+      id,
+      action,
+      ...writes,
+      reason,
+      ...asked,
+      ...mode,
+      ...hook,
+      ...loss,
+      ...markOf(orphan),
+    };
   }
   return {
     id,
@@ -199,6 +209,12 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
     ...hook,
     ...loss,
   };
+}
+
+function markOf({
+  unappliedMark,
+}: Pick<ObjectPlan["learned"], "unappliedMark">): Pick<ObjectStatus, "unappliedMark"> {
+  return unappliedMark === undefined ? {} : { unappliedMark };
 }
 
 /** Of a preview alone: there no step has a result. Of a suspended stack nothing is sent. */
@@ -250,6 +266,7 @@ function summarizeObject(
     version: { declared: plan.version.declared ?? null, running: plan.version.running },
     blockers: plan.blockers.map((each) => sinceBlocker(each, before, record.now)),
     ...describeTreatment(plan),
+    ...markOf(plan.learned),
     appliedRevision: appliedRevisionOf(plan, record),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),

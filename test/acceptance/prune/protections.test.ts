@@ -39,6 +39,22 @@ async function existing(stack: TestStack, objects: readonly JsonObject[]): Promi
 }
 
 describeReal("Protections of other tools", () => {
+  test("a mark in Git protects although its commit was rejected, also after a restart", async () => {
+    const before = { ...settings("frozen", { a: "b" }), immutable: true };
+    const after = marked({ ...before, data: { a: "c" } }, { annotations: { [POLICY]: "keep" } });
+    let stack = await openTestStack();
+    for (const object of [before, after]) {
+      await stack.commit(manifestFiles(STAYS, object));
+      await stack.sync();
+    }
+    await remove(stack, after);
+    for (let restarts = 0; restarts < 2; restarts += 1) {
+      stack = await openTestStack({ like: stack });
+      expect((await stack.sync()).orphans).toMatchObject([{ action: "keep" }]);
+    }
+    expect(await existing(stack, [before])).toEqual([true]);
+  });
+
   test("marked objects are kept, and Prune=confirm waits without holding other prunes", async () => {
     const kept = [
       { labels: { [`${FLUX}/prune`]: "disabled" } },

@@ -273,6 +273,8 @@ export interface ObjectMemory {
   readonly ended: JobEnd | undefined;
   /** What its annotation in Git said of its mode when Git last had it; `undefined`: nobody knows. */
   readonly ownMode: Mode | "none" | undefined;
+  /** A mark against deletion that Git last had, and that had not reached the live object. */
+  readonly unappliedMark?: string | undefined;
   /** Epoch milliseconds at which it was first seen that a source changed and the pods do not know it yet. */
   readonly sourcesChangedAtMs: number | undefined;
   /** What its sources held, where it is not written on it; a restart of the agent forgets it, and sees all for the first time. */
@@ -303,6 +305,7 @@ export const NO_MEMORY: ObjectMemory = {
   progress: undefined,
   ended: undefined,
   ownMode: undefined,
+  unappliedMark: undefined,
   sourcesChangedAtMs: undefined,
   notedSources: undefined,
   lostRaces: 0,

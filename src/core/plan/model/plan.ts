@@ -211,6 +211,7 @@ export interface OrphanPlan {
   readonly dataLoss?: string;
   /** What its annotation said when Git last had it, as far as that is remembered. */
   readonly ownMode?: Mode | "none";
+  readonly unappliedMark?: string;
   /** Other stacks of the config for which it waits. */
   readonly behind: readonly string[];
   /** The objects for which it waits, where nothing else is known to hold it. */

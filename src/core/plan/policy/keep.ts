@@ -12,7 +12,7 @@ import { findSkip } from "../model/skip.ts";
 /** Why an orphan stays although nothing hinders its deletion; `undefined`: it may go. */
 export function findKeepReason(
   object: JsonObject,
-  { desired, nowMs, rules, siblings }: Look,
+  { desired, memory, nowMs, rules, siblings }: Look,
 ): string | undefined {
   const id = idOf(object);
   if (desired.skipped?.has(objectKey(id)) === true) {
@@ -24,6 +24,9 @@ export function findKeepReason(
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const mark = findPruneBan(object);
   if (mark !== undefined) return mark;
+  const unapplied = memory.get(objectKey(id))?.unappliedMark;
+  if (unapplied !== undefined)
+    return `in the last commit that had it, ${unapplied}; delete it by hand`;
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
@@ -51,6 +54,12 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
 export function findKeepingMark(object: JsonObject): string | undefined {
   const mark = findMark(object, ["confirm"]);
   return findPruneBan(object) ?? (mark && `${nameMark(mark)} allows only a confirmed prune`);
+}
+
+/** A held or rejected change must not cost an object the protection that Git gave it. */
+export function findUnappliedMark(manifest: JsonObject, live: JsonObject): string | undefined {
+  const mark = findKeepingMark(manifest);
+  return mark === undefined || mark === findKeepingMark(live) ? undefined : mark;
 }
 
 /** Any value of Lockstep's own annotation counts, because its author meant to keep the object. */

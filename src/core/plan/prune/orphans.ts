@@ -301,9 +301,10 @@ function membersOf(key: ObjectKey, { knots, orphans }: PruneScene): readonly Orp
 function rememberOrphan(
   { key, object }: Orphan,
   { look }: World,
-): Pick<OrphanPlan, "lookAgainAtMs" | "ownMode"> {
-  const ownMode = look.memory.get(key)?.ownMode;
+): Pick<OrphanPlan, "lookAgainAtMs" | "ownMode" | "unappliedMark"> {
+  const { ownMode, unappliedMark } = look.memory.get(key) ?? {};
   return {
+    ...(unappliedMark === undefined ? {} : { unappliedMark }),
     ...(ownMode === undefined ? {} : { ownMode }),
     lookAgainAtMs: findSkip(object, look.rules, look.nowMs).skip?.endsAtMs,
   };

@@ -28,6 +28,7 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
+import { findUnappliedMark } from "../policy/keep.ts";
 import { describeConditions, describeStuckPod } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
@@ -133,6 +134,7 @@ function learnLook(
     preflight: decision.preflight ?? item.memory.preflight,
     ended: rememberEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
+    unappliedMark: item.live && findUnappliedMark(item.manifest.body, item.live),
     heardRevert: typeof item.request?.scope === "object" ? item.request.scope.manager : "",
     refused: decision.refusal === undefined ? undefined : item.memory.refused,
     sourcesChangedAtMs: findChangeTime(item, nowMs),
