@@ -231,6 +231,8 @@ export const orphanSchema = z.object({
   dataLoss: z.string().exactOptional(),
   /** The revision that a person may confirm (`lockstep sync --confirm-prune`), where only that is missing. */
   confirm: z.string().exactOptional(),
+  /** The pod that holds it is about to go, so `sync` waits. */
+  endsByItself: z.literal(true).exactOptional(),
   /** The mark that keeps it, although it never reached the live object. */
   unappliedMark: z.string().exactOptional(),
   /** What its annotation said when Git last had it; left out: it had none. */

@@ -22,7 +22,7 @@ const STUCK_REASONS: ReadonlySet<string> = new Set([
 export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
   if (status.reconciling === true) return false;
-  if (status.orphans.some((each) => each.action === "prune")) return false;
+  if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
   // A busy server has only postponed the write.
   if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
   const refused = new Set(status.refusals.map((each) => each.id));

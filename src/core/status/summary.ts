@@ -199,6 +199,7 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassRecord): OrphanStatus {
       ...hook,
       ...loss,
       ...markOf(orphan),
+      ...(orphan.endsByItself === true && { endsByItself: true }),
     };
   }
   return {

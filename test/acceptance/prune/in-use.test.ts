@@ -96,6 +96,26 @@ describeReal("Pruning what pods use", () => {
     expect(await findLive(stack, settings("shared", {}))).toBeUndefined();
   });
 
+  test.concurrent("sync waits for a terminating pod, and then prunes what it used", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ whenDone: onTestFinished });
+    const { namespace } = stack;
+    await syncOnly(stack, deployment("web"), settings("shared", {}));
+    const pod = await admin().create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "slow", namespace, finalizers: ["example.org/drain"] },
+      spec: { containers: CONTAINERS, ...mounting("shared") },
+    });
+    await admin().delete(targetIn(namespace, pod));
+    await commitOnly(stack, deployment("web"));
+    const synced = stack.sync();
+    await stack.until("it is held", ({ orphans }) => orphans[0]?.action === "hold");
+    await admin().patch(targetIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
+    expect(await synced).toMatchObject({ inSync: true, orphans: [] });
+  });
+
   test.concurrent("a stuck rollout holds only the ConfigMap that its pods mount", async ({
     onTestFinished,
   }) => {

@@ -371,6 +371,7 @@ export type ListedPods = readonly JsonObject[] | "unreadable" | "forbidden";
 export interface PodUser {
   readonly key: ObjectKey;
   readonly uid: string;
+  readonly isTerminating: boolean;
 }
 
 /** What is known of a workload's sources and stands nowhere in the cluster, because nothing of the workload is written. */

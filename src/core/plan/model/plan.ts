@@ -218,6 +218,8 @@ export interface OrphanPlan {
   readonly waits?: readonly ObjectKey[];
   /** The pod or controller that holds it. */
   readonly user?: PodUser;
+  /** That pod is terminating, or its operator keeps it for a limited time. */
+  readonly endsByItself?: boolean;
   /** Set if the object that it waits for cannot become ready while it exists. */
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When time alone may change this decision. */

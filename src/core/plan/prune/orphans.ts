@@ -173,8 +173,7 @@ function findStop({ look }: World): string | undefined {
 }
 
 /** What holds an orphan, or lets it go. */
-type Hold = Pick<OrphanPlan, "reason"> &
-  Partial<Pick<OrphanPlan, "behind" | "confirm" | "deadlock" | "lookAgainAtMs" | "user" | "waits">>;
+type Hold = Pick<OrphanPlan, "reason"> & Partial<Omit<OrphanPlan, "ref" | "action" | "step">>;
 
 /** What goes already, or stays whatever happens; `undefined`: it is free to go, if nobody needs it. */
 function decideStanding(orphan: Orphan, world: World): OrphanPlan | undefined {

@@ -4,6 +4,7 @@ import { podShapeOf, workloadFamilyOf } from "../../object/kind-family.ts";
 import { generationOf, idOf, isTerminating, uidOf } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
 import { findPodReferences } from "../../references/pod-references.ts";
+import { findKeptPods } from "../../rollout/owned/workloads.ts";
 import { isFinished } from "../../rollout/pods/owned.ts";
 import { conditionStatus, statusCount } from "../../rollout/status.ts";
 import { ask, type World } from "../context/world.ts";
@@ -22,7 +23,7 @@ export const USED_BY_PODS: ReadonlySet<string> = new Set([
 /** How often a hold is checked again if no watch reports its end. */
 export const POD_USE_RECHECK_MS = 15_000;
 
-type PodHold = Pick<OrphanPlan, "reason" | "user" | "lookAgainAtMs">;
+type PodHold = Pick<OrphanPlan, "reason" | "user" | "endsByItself" | "lookAgainAtMs">;
 
 /**
  * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It does not matter who owns
@@ -46,7 +47,14 @@ export function findPodUse(
   }
   if (user === undefined) return undefined;
   const who = user.key.startsWith("Pod/") ? "which" : "whose next pod";
-  return { reason: `waits for ${user.key}, ${who} uses it`, user, lookAgainAtMs };
+  const endsByItself =
+    user.isTerminating || [...world.select(selectKeptPods).values()].flat().includes(user.key);
+  return { reason: `waits for ${user.key}, ${who} uses it`, user, endsByItself, lookAgainAtMs };
+}
+
+function selectKeptPods(key: ObjectKey, { look }: World): readonly ObjectKey[] | undefined {
+  const reading = look.readings.get(key);
+  return reading?.owned && findKeptPods(reading).map((pod) => objectKey(idOf(pod)));
 }
 
 /** The pods of a namespace and their controllers. Unreadable until the query is answered. */
@@ -78,10 +86,12 @@ function findUsedIds(
 export function indexUsers(objects: readonly JsonObject[]): ReadonlyMap<ObjectKey, PodUser> {
   const users = new Map<ObjectKey, PodUser>();
   for (const object of objects.filter(runsOrCreatesPods)) {
-    const id = idOf(object);
-    for (const key of findUsedKeys(object)) {
-      if (!users.has(key)) users.set(key, { key: objectKey(id), uid: uidOf(object) });
-    }
+    const user = {
+      key: objectKey(idOf(object)),
+      uid: uidOf(object),
+      isTerminating: isTerminating(object),
+    };
+    for (const key of findUsedKeys(object)) if (!users.has(key)) users.set(key, user);
   }
   return users;
 }

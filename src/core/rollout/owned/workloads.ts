@@ -1,7 +1,7 @@
 import { groupBy } from "../../base/group-by.ts";
 import { countText } from "../../base/text.ts";
 import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
-import { canonicalText, numberAt, objectAt, textAt } from "../../object/json.ts";
+import { canonicalText, type JsonObject, numberAt, objectAt, textAt } from "../../object/json.ts";
 import { workloadFamilyOf } from "../../object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../object/live-object.ts";
 import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
@@ -28,6 +28,14 @@ export function findWorkloads(reading: RolloutReading): readonly RolloutReading[
   return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelled]
     .map((each): RolloutReading => ({ ...parts, object: each }))
     .filter((each) => annotationOf(each.object, keptAnnotation) === undefined && isRunning(each));
+}
+
+/** The pods that an operator keeps for a rollback, and removes after a delay. */
+export function findKeptPods({ object, owned }: RolloutReading): readonly JsonObject[] {
+  if (owned === undefined) return [];
+  const { keptAnnotation = "" } = rolloutFactsOf(object);
+  const kept = owned.objects.filter((each) => annotationOf(each, keptAnnotation) !== undefined);
+  return kept.flatMap((set) => owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(set)));
 }
 
 function isRunning(reading: RolloutReading): boolean {

@@ -6,6 +6,7 @@ import {
   expectReaction,
   findAwaitedReaction,
 } from "../../../../../src/core/rollout/owned/reaction.ts";
+import { findKeptPods } from "../../../../../src/core/rollout/owned/workloads.ts";
 import type { Owned, RolloutReading } from "../../../../../src/core/rollout/reading.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
@@ -128,7 +129,9 @@ describe("a custom resource whose operator reports ready", () => {
 
   test("may keep a ReplicaSet for a rollback", () => {
     const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
-    expect(judge(owning(ROLLOUT, [...kept, ...replicaSet("b")]))).toBe("ok");
+    const reading = owning(ROLLOUT, [...kept, ...replicaSet("b")]);
+    expect(judge(reading)).toBe("ok");
+    expect(findKeptPods(reading)).toEqual([kept[1]]);
   });
 
   test("waits while its workloads cannot be read, unless a permission is missing", () => {
