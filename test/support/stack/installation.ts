@@ -68,9 +68,11 @@ export class Installation {
   async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
     const turn = this.#queue.then(async () => {
       const reader = connectAsAdmin();
-      await this.#install(agent, stack, desired, reader).finally(async () =>
-        reader.cluster.close(),
-      );
+      try {
+        return await this.#install(agent, stack, desired, reader);
+      } finally {
+        await reader.cluster.close();
+      }
     });
     this.#queue = turn.catch(() => undefined);
     await turn;
