@@ -21,7 +21,9 @@ import type {
 import { isOpen } from "../documents/status-predicates.ts";
 import type { SecretValues } from "../inputs/secret-values.ts";
 import type { LeftOut } from "../manifest/manifest.ts";
-import { type ObjectKey, objectKey } from "../object/object-id.ts";
+import { isJsonEqual, type JsonObject } from "../object/json.ts";
+import { mayDeclareVersion } from "../object/kind-family.ts";
+import { kindKey, type ObjectKey, objectKey } from "../object/object-id.ts";
 import { isReportable, type OfferableDrift, withholdValues } from "../offer/offer.ts";
 import { LOST_RACES_MAX, type WriteRefusal } from "../plan/model/look.ts";
 import {
@@ -34,6 +36,7 @@ import {
 } from "../plan/model/plan.ts";
 import { describeDrift } from "../report/entries/drift.ts";
 import { describeLeftOut } from "../report/entries/left-out.ts";
+import { hasStatus } from "../rollout/status.ts";
 import {
   addRevertTime,
   findSeen,
@@ -47,7 +50,8 @@ import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
 
 /** What became of an object's step. */
 export type StepResult =
-  | { readonly kind: "written" | "deleted" | "skipped" }
+  /** `object`: as the server returned it for a write. */
+  | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
   /** `isHalfDone`: ownership was transferred before that. */
   | { readonly kind: "conflict"; readonly isHalfDone?: boolean }
   | { readonly kind: "refused"; readonly refusal: WriteRefusal; readonly isHalfDone?: boolean };
@@ -288,9 +292,21 @@ function appliedRevisionOf(plan: ObjectPlan, record: PassRecord): string {
 /** What is written rolls out. What a suspended stack keeps back does not: nobody sends it. */
 function phaseOf(plan: ObjectPlan, record: PassRecord): ObjectStatus["phase"] {
   const { step } = plan;
-  if (step === undefined || isOfNoChange(step)) return plan.phase;
+  if (step === undefined) return plan.phase;
+  if (isOfNoChange(step)) return startsRollout(plan, record) ? "ApplyingChanges" : plan.phase;
   if (record.suspension !== undefined) return "Pending";
   return resultOf(plan, record)?.kind === "written" ? "ApplyingChanges" : plan.phase;
+}
+
+/** Whether a revert changed the spec of a ready object that has a controller. Its health was judged before that write. */
+function startsRollout(plan: ObjectPlan, record: PassRecord): boolean {
+  const result = resultOf(plan, record);
+  const written = result?.kind === "written" ? result.object : undefined;
+  if (written === undefined || plan.phase !== "Ready" || !hasStatus(written)) return false;
+  return (
+    mayDeclareVersion(kindKey(plan.ref.id)) &&
+    !isJsonEqual(written["spec"] ?? null, plan.step?.live?.["spec"] ?? null)
+  );
 }
 
 function driftsOf(

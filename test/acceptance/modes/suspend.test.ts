@@ -3,9 +3,14 @@ import { suspendStack } from "../../../src/agent/operations/controls.ts";
 import { textAt } from "../../../src/core/object/json.ts";
 import { auditMark } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 import { patchAsX } from "../../support/ownership/protected-fields.ts";
-import { passes, writesSince } from "../../support/stack/follow-stack.ts";
+import { passes, passUntil, writesSince } from "../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { colour: "blue" });
@@ -16,6 +21,26 @@ async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
 }
 
 describeReal("A suspended stack", () => {
+  test("the pass that reverts a hot-fix does not say in sync while its pods still run", async () => {
+    const stack = await openTestStack();
+    const web = targetIn(stack.namespace, deployment("web"));
+    await stack.commit(manifestFiles(deployment("web")));
+    await stack.sync();
+    await suspendStack(stack.stack, { reason: "hot-fix", until: "" });
+    await patchAsX(web, { spec: { template: { metadata: { labels: { fix: "yes" } } } } });
+    await passUntil(
+      stack,
+      "the hot-fix has rolled out",
+      ({ drift, objects }) => drift.length > 0 && objects[0]?.phase === "Ready",
+    );
+    await suspendStack(stack.stack, undefined);
+    const status = await passUntil(stack, "it is reverted", ({ drift }) =>
+      drift.some(({ action }) => action === "reverted"),
+    );
+    expect(status).toMatchObject({ inSync: false, objects: [{ phase: "ApplyingChanges" }] });
+    expect(await stack.sync()).toMatchObject({ inSync: true });
+  });
+
   test("a running agent writes nothing of it until it is resumed, and says why", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
