@@ -84,7 +84,7 @@ async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<Stac
 /**
  * What the holder of the Lease came to; `undefined` once the Lease is ours, at once or because its holder is gone.
  *
- * @throws {ClusterError} `conflict` when the holder does not come to rest in time.
+ * @throws {ClusterError} `conflict` if the holder has reported nothing about this commit in time.
  */
 async function waitForHolder(
   stack: Reconciler,
@@ -108,7 +108,11 @@ async function waitForHolder(
     if (answer !== undefined) return answer;
     await pause(clock, HOLDER_POLL_MS);
   }
-  const advice = explainDelay(await stack.state.readStatus()) ?? "check its log, or stop it";
+  const status = await stack.state.readStatus();
+  const isUnderWay =
+    status?.tip === stack.source.tip && !status.inSync && status.notEnforcing === undefined;
+  if (isUnderWay && !options.signal.aborted) return { ...status, timedOut: true };
+  const advice = explainDelay(status) ?? "check its log, or stop it";
   throw new ClusterError(
     "conflict",
     `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
@@ -117,8 +121,9 @@ async function waitForHolder(
 
 /** What the holder's status gives as the reason why it has not finished. */
 function explainDelay(status: StackStatus | undefined): string | undefined {
-  if (status?.notEnforcing !== undefined)
+  if (status?.notEnforcing !== undefined) {
     return `it is ${explainNotEnforcing(status.notEnforcing)}`;
+  }
   for (const { id, cause, conditions } of withoutReady(status?.objects ?? [])) {
     const reason = cause === undefined ? conditions[0]?.message : explainCause(cause);
     if (reason !== undefined) return `${id}: ${reason}`;
