@@ -99,7 +99,7 @@ describeReal("restarts among other changes", () => {
     ]);
   });
 
-  test("S12: a restart that somebody takes away or forges is drift like any other", async () => {
+  test("S12: a removed or forged restart annotation is restored without a drift report", async () => {
     const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [WEB], 2);
@@ -119,7 +119,7 @@ describeReal("restarts among other changes", () => {
         return (await digestOf(stack)) === digest ? true : undefined;
       });
     }
-    expect(stack.stack.status.drift.map(({ action }) => action)).toContain("reverted");
+    expect(stack.stack.status.drift).toEqual([]);
   });
 
   test("S13: a Secret and its consumer of one commit: the Secret first, then one rollout", async () => {

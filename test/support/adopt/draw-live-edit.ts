@@ -96,7 +96,7 @@ type Edit = Omit<LiveEdit, "document">;
 function drawAddition(draw: Draw, here: Json, { steps, path }: Place): Edit | undefined {
   if (draw(fc.nat, { max: 9 }) > 0) return undefined;
   if (isJsonObject(here)) {
-    const name = draw(() => fc.constantFrom("new", "other key", "true", "1.5", "x.y/z"));
+    const name = draw(() => fc.constantFrom("new", "other name", "true", "1.5", "x.y/z"));
     if (Object.hasOwn(here, name)) return undefined;
     return { steps: [...steps, name], path: [...path, field(name)], live: drawLive(draw) };
   }

@@ -200,7 +200,8 @@ function partyOfObject(object: WorldObject): Party {
 
 function idOfObject(object: WorldObject): ObjectId {
   const name = [`o${object.index}`, ...object.targets].join("-");
-  const kind = object.kind === "pods" ? "StatefulSet.apps" : "Kibana.kibana.k8s.elastic.co";
+  const kind =
+    object.kind === "pods" ? "StatefulSet.apps" : "Elasticsearch.elasticsearch.k8s.elastic.co";
   return idFrom(`${kind}/n/${name}`);
 }
 
