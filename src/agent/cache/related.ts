@@ -67,7 +67,13 @@ export async function listRelated(
 }
 
 function selectionsOf({ sources }: Related): readonly Selection[] {
-  return sources.map(({ isOptional: _, ...source }) => ({ ...source, labelSelector: "" }));
+  return sources.map(({ apiVersion, kind, namespace, name }) => ({
+    apiVersion,
+    kind,
+    namespace,
+    name,
+    labelSelector: "",
+  }));
 }
 
 function scopeText(selection: Selection): string {

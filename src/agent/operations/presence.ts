@@ -34,8 +34,9 @@ export function tracesOf({
  */
 export async function requireStack(stacks: readonly StackTraces[]): Promise<void> {
   for (const { parents, ports } of stacks) {
-    for (const id of parents)
+    for (const id of parents) {
       if ((await readStateObject(ports.ownCluster, id)) !== undefined) return;
+    }
   }
   for (const { applySets, ports } of stacks) {
     if ((await ports.cluster.findKindsOf(memberLabel(...applySets))).kinds.length > 0) return;

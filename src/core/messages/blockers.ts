@@ -77,9 +77,12 @@ function runs({ have }: BlockerStatus): string {
   return isSentence(have) ? have : `it runs ${have}`;
 }
 
+/** Adds the version, if the gate asks for a particular one. */
 function wanted(words: Words): Words {
   return (blocker) =>
-    blocker.want === "" ? words(blocker) : `${words(blocker)}, ${blocker.want} wanted`;
+    ["", "a version"].includes(blocker.want)
+      ? words(blocker)
+      : `${words(blocker)}, ${blocker.want} wanted`;
 }
 
 /** The cause of a stall in words: `pod web-1: ImagePullBackOff: …`. */

@@ -86,7 +86,7 @@ function decideAll(state: PlanState): Decided {
   const { world } = state;
   const { objects, active } = state.readDecisions();
   const orphans = [...decidePrune(world), ...planHookDeletes(world)].map((each) =>
-    withDataLoss(each, world.look),
+    withDataLoss(each, world),
   );
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...world.select(selectLeftoverMemory).keys()].filter((key) => !kept.has(key));

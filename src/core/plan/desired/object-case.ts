@@ -348,8 +348,9 @@ export function readAppliedDigest(
   rules: StackRules,
 ): string | undefined {
   const written = appliedDigestOf(live);
-  if (live === undefined || written === undefined || written === appliedDigest)
+  if (live === undefined || written === undefined || written === appliedDigest) {
     return appliedDigest;
+  }
   const isTrusted =
     findOwners(live, RENDERED_PATH).some((entry) => isOwnEntry(entry, rules.manager)) ||
     (appliedDigest === undefined &&

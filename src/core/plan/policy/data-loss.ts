@@ -4,7 +4,8 @@ import { evaluateExpression } from "../../expression/evaluation.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
 import { kindKey, objectKey } from "../../object/object-id.ts";
-import { findLive, type Look, type StackRules } from "../model/look.ts";
+import { selectOrphan, type World } from "../context/world.ts";
+import { findLive, type StackRules } from "../model/look.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 
 const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
@@ -32,8 +33,10 @@ export function findDataLoss(
 }
 
 /** Says which data is deleted with an orphan, also while its deletion waits. */
-export function withDataLoss(orphan: OrphanPlan, look: Look): OrphanPlan {
-  const live = orphan.action === "keep" ? undefined : findLive(objectKey(orphan.ref.id), look);
-  const dataLoss = live && findDataLoss(live, look.rules);
+export function withDataLoss(orphan: OrphanPlan, world: World): OrphanPlan {
+  if (orphan.action === "keep") return orphan;
+  const key = objectKey(orphan.ref.id);
+  const live = orphan.hook ? findLive(key, world.look) : world.select(selectOrphan).get(key);
+  const dataLoss = live && findDataLoss(live, world.look.rules);
   return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }

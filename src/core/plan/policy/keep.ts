@@ -25,8 +25,9 @@ export function findKeepReason(
   const mark = findPruneBan(object);
   if (mark !== undefined) return mark;
   const unapplied = memory.get(objectKey(id))?.unappliedMark;
-  if (unapplied !== undefined)
+  if (unapplied !== undefined) {
     return `in the last commit that had it, ${unapplied}; delete it by hand`;
+  }
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
