@@ -61,3 +61,18 @@ test("a sync waits for a running agent that is slow to read the new commit", asy
   }));
   expect(status).toMatchObject({ inSync: true, revision });
 });
+
+test("a sync that times out beside a running agent returns that agent's status", async () => {
+  const agent = openFakeStack();
+  const { source, clock } = agent;
+  const annotations = { "lockstep.dev/after": "ConfigMap/missing" };
+  const held = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a", annotations } };
+  const revision = source.commit({ "a.yaml": JSON.stringify(held) });
+  runFakeStack(agent);
+  const status = await sync(openFakeStack({ like: agent }), () => ({
+    kind: "taken",
+    holder: "agent",
+    expiresAtMs: clock.now() + 15_000,
+  }));
+  expect(status).toMatchObject({ inSync: false, timedOut: true, revision });
+});
