@@ -10,6 +10,7 @@ import { findAwaited } from "../../core/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { type Execution, Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
+import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import { LeaderElector } from "../leader/elector.ts";
 import { StackDependencies } from "../order/dependencies.ts";
 import { OtherStacks } from "../order/other-stacks.ts";
@@ -92,6 +93,7 @@ export class Reconciler {
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   /** The leadership term for which the stored state has been restored. */
+  readonly #unwatchedSecrets: UnwatchedSecrets;
   #restoredTerm: number | undefined;
   #passEndedAtMs: number | undefined;
   #isInPass = false;
@@ -145,6 +147,7 @@ export class Reconciler {
       state,
       planner: overrides.planner ?? new Planner(),
     });
+    this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
     this.executor = new Executor(setup, this);
     this.reports = new ReportPublisher(this);
     this.pullRequests = new PullRequestPublisher(this, this.reports);
@@ -342,7 +345,7 @@ export class Reconciler {
 
     errors.clear("cluster");
     planning.learn({ ...planned, plan }, execution.results);
-    await this.#readSecrets(execution);
+    await this.#readSecrets(execution, planned);
     const previous = this.status;
     const found = this.#status.summarize(planned.look, execution, isPreview);
     if (acts) {
@@ -359,11 +362,14 @@ export class Reconciler {
   }
 
   /** Only a pass that shows live values or quotes the cluster needs to know the secrets. */
-  async #readSecrets({ plan, steps }: Execution): Promise<void> {
+  async #readSecrets({ plan, steps }: Execution, { look, index }: PlannedPass): Promise<void> {
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
       await this.siblings.readSecrets();
+      for (const secret of await this.#unwatchedSecrets.read(plan, look, index)) {
+        this.#registry.secrets.known.addSecret(look.rules.name, secret);
+      }
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
       plan.active.some(({ cause, refusal, pending }) => (cause ?? refusal ?? pending) !== undefined)

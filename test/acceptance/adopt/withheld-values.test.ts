@@ -31,12 +31,19 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
   }
 
   test("a password in kubectl set env and values pasted from Secrets are neither shown nor proposed", async () => {
-    const values = { typed: "typed-by-hand-4711", inGit: "from-a-manifest", live: "only-in-etcd" };
+    const values = {
+      typed: "typed-by-hand-4711",
+      inGit: "from-a-manifest",
+      live: "only-in-etcd",
+      unlabelled: "from-an-operator",
+    };
     const opened = await openGiteaStack(gitea());
     const { namespace } = opened.stack;
-    const blog = reader("blog", "db");
+    const blog = reader("blog", "db", "cache");
     await person(["-n", namespace, "apply", "--filename=-"], {
-      input: JSON.stringify(secret("db", { url: values.live })),
+      input: [secret("db", { url: values.live }), secret("cache", { url: values.unlabelled }, {})]
+        .map((each) => JSON.stringify(each))
+        .join("\n"),
     });
     await opened.commit({
       "blog.json": JSON.stringify(blog),
@@ -47,7 +54,12 @@ describeReal("what reports and pull requests withhold, at a real Gitea", () => {
 
     await person(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
     await untilSeen(opened.stack, targetIn(namespace, blog));
-    await editNotes(opened, { motd: "thawed", a: values.inGit, b: `use ${values.live}` });
+    await editNotes(opened, {
+      motd: "thawed",
+      a: values.inGit,
+      b: `use ${values.live}`,
+      c: values.unlabelled,
+    });
 
     const published = await readPublished(opened, /^Adopt/);
     for (const text of published) {

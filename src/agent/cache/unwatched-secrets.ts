@@ -1,0 +1,43 @@
+import { uniqueBy } from "../../core/base/collections.ts";
+import type { JsonObject } from "../../core/object/json.ts";
+import { objectKey } from "../../core/object/object-id.ts";
+import type { Look } from "../../core/plan/model/look.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { StackPorts } from "../runtime/setup.ts";
+import type { RevisionIndex } from "./revision-index.ts";
+
+/** Secrets that are read for one edit. */
+const READS_MAX = 500;
+
+/** Reads the Secrets that the stack's workloads use and no watch shows, because a live edit may contain their values. */
+export class UnwatchedSecrets {
+  readonly #ports: Pick<StackPorts, "cluster" | "digest">;
+  /** Digests of the edits that they were last read for, so that lasting drift sends no further requests. */
+  #edits: ReadonlySet<string> = new Set();
+
+  constructor(ports: Pick<StackPorts, "cluster" | "digest">) {
+    this.#ports = ports;
+  }
+
+  /** Empty unless the plan has a new edit. */
+  async read(
+    plan: Plan,
+    look: Look,
+    { references }: RevisionIndex,
+  ): Promise<readonly JsonObject[]> {
+    const ids = references
+      .map(({ id }) => id)
+      .filter((id) => id.kind === "Secret" && !look.members.has(objectKey(id)))
+      .filter((id) => look.sources?.followed.has(objectKey(id)) !== true);
+    if (ids.length === 0) return [];
+    const edits = plan.active
+      .flatMap(({ drifts }) => drifts)
+      .filter(({ drift }) => drift.live !== undefined && drift.live !== null)
+      .map(({ drift }) => this.#ports.digest(JSON.stringify([drift.path, drift.live])));
+    if (edits.every((each) => this.#edits.has(each))) return [];
+    this.#edits = new Set(edits);
+    const refs = uniqueBy(ids, objectKey).map((id) => ({ id, apiVersion: "v1" }));
+    const seen = await this.#ports.cluster.readMany(refs.slice(0, READS_MAX));
+    return [...seen.values()].flatMap((each) => (each.kind === "present" ? [each.object] : []));
+  }
+}
