@@ -183,7 +183,7 @@ function headlineOf(
   }
   if (revision === "") return "no active revision yet";
   if (edited.length + refused.length === 0) {
-    return `nothing to adopt, the cluster matches Git at ${shortCommit(revision)}`;
+    return `nothing to adopt, there is no drift from ${shortCommit(revision)}`;
   }
   const verb = dryRun ? "would be written" : "written";
   const left = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;

@@ -61,7 +61,7 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
 }
 
 function headlineOf(stack: StackDifferences, count: number): string {
-  const { revision, open, suspended } = stack;
+  const { revision, open, suspended, unapplied } = stack;
   if (isRefused(stack)) {
     return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
   }
@@ -69,6 +69,9 @@ function headlineOf(stack: StackDifferences, count: number): string {
   const commit = shortCommit(revision);
   const left = isTipRefused(stack) ? "; the latest commit is not applied" : "";
   const hold = suspended === undefined ? "" : "; suspended, nothing is written";
+  if (count === 0 && unapplied !== undefined) {
+    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${left}${hold}`;
+  }
   if (count === 0) return `the cluster matches Git at ${commit}${left}${hold}`;
   return `${countText(count, "difference")} from ${commit}, ${open} unresolved${left}${hold}`;
 }

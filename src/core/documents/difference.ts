@@ -32,6 +32,8 @@ const differences = z.object({
   tip: stack.tip,
   /** How many of them are open. */
   open: z.int(),
+  /** Objects whose change in Git is not applied yet. That is not drift. Left out if there are none. */
+  unapplied: z.int().exactOptional(),
   /** What is there now by object and path, then what was reverted, the newest first. */
   differences: z.array(difference),
   problems: stack.problems,

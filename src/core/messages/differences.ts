@@ -6,6 +6,8 @@ import { readablePath } from "../object/pointer.ts";
 import { explainCertainty, explainChange } from "./drift.ts";
 import { explainOutcome } from "./outcomes.ts";
 
+const UNAPPLIED: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
+
 /**
  * Puts each difference into words.
  *
@@ -24,11 +26,16 @@ export function describeDifferences(
   const past = (earlier?.drift ?? [])
     .filter((drift) => drift.action === "reverted" && !there.has(driftIdentity(drift)))
     .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
+  const unapplied =
+    preview.objects.filter(({ action, phase }) => UNAPPLIED.has(action) || phase === "Pending")
+      .length +
+    preview.orphans.filter(({ action, hook }) => action !== "keep" && hook !== true).length;
   return {
     name,
     revision,
     tip,
     open: present.filter(({ open }) => open).length,
+    ...(unapplied > 0 && { unapplied }),
     differences: [...present, ...past],
     problems,
     refusals,

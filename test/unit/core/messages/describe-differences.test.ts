@@ -63,3 +63,12 @@ test("what an agent took back before follows, unless it is there again", () => {
     ["past", 7, "it was reverted"],
   ]);
 });
+
+test("changes of Git that are not applied are counted apart from drift", () => {
+  const objects = [objectStatus(WEB, { action: "apply", phase: "Pending" }), objectStatus(DB)];
+  const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
+  expect(describeDifferences(stackStatus({ objects, orphans }), undefined)).toMatchObject({
+    open: 0,
+    unapplied: 2,
+  });
+});
