@@ -199,6 +199,21 @@ describeReal("a custom resource that runs pods", () => {
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
   });
 
+  test("is judged by its status alone if its health rule ignores workloads", async () => {
+    const kind = "Lab.chain.test.lockstep.dev";
+    await serve(kind, OPEN);
+    const stack = await openTestStack({
+      config: [`health: [{ kind: ${kind}, workloads: ignored }]`],
+    });
+    const lab = resource(kind, "lab", {});
+    await commitAndApply(stack, [lab, follower(`${kind}/lab`, "one")]);
+    const broken = { containers: [{ name: "web", image: "web:broken-1" }] };
+    await operate(await live(stack, lab), deployment("web", { pod: broken }));
+    await report(stack, lab, READY);
+    await passUntil(stack, "in sync", ({ inSync }) => inSync);
+    expect(await stepOfFollower(stack)).toBe("one");
+  });
+
   test("a change of the Deployment that lends a Rollout its template holds the Rollout's dependents", async () => {
     await serve(ROLLOUT, OPEN);
     const stack = await openTestStack();
