@@ -208,7 +208,7 @@ describeReal("Previews on Gitea", () => {
       "shop/map.yaml": manifestText(settings("map", { a: "visible" })),
     });
     for (const output of ["text", "json", "markdown"]) {
-      const { stdout } = await shop.run("plan", "--ref", "plan", "--output", output);
+      const { stdout } = await shop.run("plan", "--ref=plan", "--show-content", "-o", output);
       expect(stdout).toMatch(/visible[^]*image[^]*\(secret\)/);
       expect(stdout).not.toMatch(/hidden|aGlkZGVu/);
     }
