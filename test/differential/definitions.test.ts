@@ -77,6 +77,8 @@ compareScenarios("custom resource definitions", [
     await to.create(widget({ a: "1" }));
     await to.delete(SIMPLE);
     await to.untilGone(CRD);
+    // The real server drops the handler a moment after the definition.
+    await to.untilGone(WIDGETS);
     await to.send({ method: "GET", path: WIDGETS });
     await to.create(SIMPLE);
     await to.until(WIDGETS);

@@ -82,6 +82,20 @@ async function until(stack: TestStack, object: JsonObject, text: RegExp): Promis
   });
 }
 
+/** The status may name a failing pod before its workload counts as failed, so time has to pass after each attempt. */
+async function untilStalled(
+  stack: TestStack,
+  object: JsonObject,
+  clock: ReturnType<typeof stoppedClock>,
+): Promise<ObjectStatus> {
+  return eventually("it stalls", async () => {
+    await stack.pass();
+    const status = stack.object(idIn(stack.namespace, object));
+    if (status?.phase !== "Stalled") clock.advance(1_000);
+    return status?.phase === "Stalled" && status;
+  });
+}
+
 async function commitAndApply(stack: TestStack, objects: readonly JsonObject[]): Promise<void> {
   const revision = await stack.commit(manifestFiles(...objects));
   await until(stack, objects[0] ?? {}, new RegExp(`"appliedRevision":"${revision}"`));
@@ -129,8 +143,7 @@ describeReal("a custom resource that runs pods", () => {
     await warn(owner, "Unhealthy", "cannot reach https://elastic:hunter2hunter2@es\nagain");
     await operate(owner, kibanaPods("extra-2", "kibana:crash-9.4.0"));
     await until(stack, after, /CrashLoopBackOff/);
-    clock.advance(10_000);
-    const { cause } = await until(stack, after, /"phase":"Stalled"/);
+    const { cause } = await untilStalled(stack, after, clock);
     expect(cause).toMatchObject({ reason: "CrashLoopBackOff" });
     expect(cause?.pod).toMatch(/^solo-kb-/);
     expect(cause?.message).toContain("Unhealthy: cannot reach https://(credentials)@es\\nagain");
@@ -190,8 +203,7 @@ describeReal("a custom resource that runs pods", () => {
     await operate(await live(stack, link), deployment("web", { pod: broken }));
     await report(stack, top, READY);
     await until(stack, top, /ImagePullBackOff/);
-    clock.advance(10_000);
-    const { cause } = await until(stack, top, /"phase":"Stalled"/);
+    const { cause } = await untilStalled(stack, top, clock);
     expect(cause?.pod).toMatch(/^web-/);
     expect(await admin().find(targetIn(stack.namespace, follower("", "")))).toBeUndefined();
 

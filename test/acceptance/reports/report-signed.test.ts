@@ -48,6 +48,7 @@ describeReal("A drift report that is signed", () => {
       expect(refused.refusals).toEqual([
         {
           id: "",
+          service: "reports",
           code: "no-signature",
           message: `the drift report is queued: the signing key ${key.path} is not an OpenSSH or PKCS#8 private key: create a key with ssh-keygen -t ed25519 -N ""`,
         },
