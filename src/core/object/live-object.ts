@@ -32,6 +32,11 @@ export function generationOf(body: JsonObject): number | undefined {
   return numberAt(body, "metadata", "generation");
 }
 
+/** RFC 3339 in UTC, so the texts sort by time. */
+export function createdAt(body: JsonObject): string {
+  return textAt(body, "metadata", "creationTimestamp") ?? "";
+}
+
 export function isTerminating(body: JsonObject): boolean {
   return textAt(body, "metadata", "deletionTimestamp") !== undefined;
 }

@@ -7,11 +7,11 @@ import {
   describeUnseenSources,
 } from "../restart/source-report.ts";
 import { findAskAgain } from "./context/unseen-kind.ts";
-import { ask, type World } from "./context/world.ts";
+import { ask, selectOrphan, type World } from "./context/world.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { PlanState } from "./incremental/state.ts";
-import type { Look } from "./model/look.ts";
+import { findLive, type Look } from "./model/look.ts";
 import {
   earliest,
   type ObjectPlan,
@@ -19,7 +19,7 @@ import {
   type Plan,
   type Question,
 } from "./model/plan.ts";
-import { withDataLoss } from "./policy/data-loss.ts";
+import { findDataLoss } from "./policy/data-loss.ts";
 import { decidePrune } from "./prune/orphans.ts";
 import { findIdleRules } from "./result/idle-rules.ts";
 
@@ -103,6 +103,15 @@ function decideAll(state: PlanState): Decided {
     orphans: orphans.map((each) => orphanWithDeadlock(each, deadlocks)),
     forgotten,
   };
+}
+
+/** Says which data is deleted with an orphan, also while its deletion waits. */
+function withDataLoss(orphan: OrphanPlan, world: World): OrphanPlan {
+  if (orphan.action === "keep") return orphan;
+  const key = objectKey(orphan.ref.id);
+  const live = orphan.hook ? findLive(key, world.look) : world.select(selectOrphan).get(key);
+  const dataLoss = live && findDataLoss(live, world.look.rules);
+  return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }
 
 /** @param crowded Workloads for which an orphan leaves no room. */

@@ -3,10 +3,8 @@ import { compileExpression } from "../../catalogue/schema/entries.ts";
 import { evaluateExpression } from "../../expression/evaluation.ts";
 import type { JsonObject } from "../../object/json.ts";
 import { idOf } from "../../object/live-object.ts";
-import { kindKey, objectKey } from "../../object/object-id.ts";
-import { selectOrphan, type World } from "../context/world.ts";
-import { findLive, type StackRules } from "../model/look.ts";
-import type { OrphanPlan } from "../model/plan.ts";
+import { kindKey } from "../../object/object-id.ts";
+import type { StackRules } from "../model/look.ts";
 
 const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
 
@@ -30,13 +28,4 @@ export function findDataLoss(
   const unless = compileExpression(entry?.unless);
   const isSafe = unless !== undefined && evaluateExpression(unless, live) === "true";
   return BUILT_IN.get(key) ?? (isSafe ? undefined : entry?.reason);
-}
-
-/** Says which data is deleted with an orphan, also while its deletion waits. */
-export function withDataLoss(orphan: OrphanPlan, world: World): OrphanPlan {
-  if (orphan.action === "keep") return orphan;
-  const key = objectKey(orphan.ref.id);
-  const live = orphan.hook ? findLive(key, world.look) : world.select(selectOrphan).get(key);
-  const dataLoss = live && findDataLoss(live, world.look.rules);
-  return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }

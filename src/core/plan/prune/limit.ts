@@ -3,8 +3,8 @@ import { countText } from "../../base/text.ts";
 import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
 import { isHookTask } from "../../manifest/hook-annotations.ts";
 import type { Manifest } from "../../manifest/manifest.ts";
-import { type JsonObject, textAt } from "../../object/json.ts";
-import { isTerminating } from "../../object/live-object.ts";
+import type { JsonObject } from "../../object/json.ts";
+import { createdAt, isTerminating } from "../../object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../object/object-id.ts";
 import { findLive, type Look } from "../model/look.ts";
 import type { Orphan } from "./dependents.ts";
@@ -71,8 +71,4 @@ function stemOf(id: ObjectId): string {
 function isNewer({ id }: Manifest, orphan: JsonObject, look: Look): boolean {
   const live = findLive(objectKey(id), look);
   return live === undefined || createdAt(live) > createdAt(orphan);
-}
-
-function createdAt(object: JsonObject): string {
-  return textAt(object, "metadata", "creationTimestamp") ?? "";
 }

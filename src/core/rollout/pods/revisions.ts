@@ -10,6 +10,7 @@ import {
 import { ROLLING_KINDS, workloadFamilyOf } from "../../object/kind-family.ts";
 import {
   annotationOf,
+  createdAt,
   idOf,
   isTerminating,
   labelOf,
@@ -129,11 +130,6 @@ function withoutNulls(body: JsonObject): JsonObject {
       ([, value]) => value !== null && !(isJsonObject(value) && Object.keys(value).length === 0),
     ),
   );
-}
-
-/** RFC 3339 in UTC: the order of the texts is the order of the times. */
-function createdAt(body: JsonObject): string {
-  return textAt(body, "metadata", "creationTimestamp") ?? "";
 }
 
 /** Whether anything made from an earlier spec of the object may still run, or be started. */
