@@ -96,3 +96,15 @@ test("a workload goes before a ConfigMap that its pods use, whatever the annotat
     { action: "prune", step: { after: [] } },
   ]);
 });
+
+test.each([
+  ["may not be listed", "hold", "forbidden"],
+  ["do not use it", "prune", []],
+])("beside an unrelated change, if pods %s, the action is %s", (_, action, pods) => {
+  const [before, after] = ["a", "b"].map((tag) =>
+    manifest("Job.batch/shop/task", { labels: { tag } }),
+  );
+  const live = [appliedAt(before), appliedAt(manifest("ConfigMap/shop/old"))];
+  const { plan } = decide(lookOf({ git: [after], before: [before], live }), { pods });
+  expect(plan.orphans).toMatchObject([{ action }]);
+});
