@@ -186,9 +186,9 @@ describeReal("Status is true, or says that it is old", () => {
     }
     startLockstep(["run"], { folder: place.folder });
     await place.until("the agent runs", ({ objects }) => objects.length > 0);
-    expect((await place.run("sync --timeout 2s")).stderr).toMatch(
-      /error: .*timed out.*Unschedulable/,
-    );
+    const beside = await place.run("sync --timeout 2s");
+    expect([beside.code, beside.stdout]).toEqual([1, expect.stringContaining("timed out after")]);
+    expect(beside.stdout).toMatch(/pod web-\S+: Unschedulable/);
   });
 
   test("warnings about manifests are text in a pipe", async () => {

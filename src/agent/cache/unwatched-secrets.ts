@@ -3,6 +3,7 @@ import type { JsonObject } from "../../core/object/json.ts";
 import { objectKey } from "../../core/object/object-id.ts";
 import type { Look } from "../../core/plan/model/look.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
+import { listKey } from "../../core/restart/source-view.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 
@@ -28,7 +29,9 @@ export class UnwatchedSecrets {
     const ids = references
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !look.members.has(objectKey(id)))
-      .filter((id) => look.sources?.followed.has(objectKey(id)) !== true);
+      .filter((id) => look.sources?.followed.has(objectKey(id)) !== true)
+      // Where their list is forbidden, each read would be too.
+      .filter((id) => look.sources?.lists.get(listKey(id)) === "");
     if (ids.length === 0) return [];
     const edits = plan.active
       .flatMap(({ drifts }) => drifts)
