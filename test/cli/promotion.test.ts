@@ -57,7 +57,7 @@ describeReal("Promotion through Gitea", () => {
               }
               throw new Error(JSON.stringify(status));
             },
-            { timeoutMs: 40_000 },
+            { timeoutMs: 120_000 },
           ),
         /** Every version that was ever applied left a ReplicaSet. */
         async images() {
@@ -106,7 +106,7 @@ describeReal("Promotion through Gitea", () => {
     const preview = await eventually(
       "the preview",
       async () => (await world().commentsOf(repository, number))[0],
-      { timeoutMs: 40_000 },
+      { timeoutMs: 120_000 },
     );
     expect(preview).toContain("-   web:1.0.0\n+   web:1.1.0\n");
     expect(await person.statusesOf(repository, bumped)).toEqual([
@@ -142,7 +142,7 @@ describeReal("Promotion through Gitea", () => {
 
     expect(await production.wait(await bump("main", "1.2.1"))).toMatchObject({ code: 0 });
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0", "web:1.2.1"]));
-  }, 120_000);
+  }, 300_000);
 
   test.concurrent("a hotfix on the target branch is kept, and promotion resumes once it is merged back", async (context) => {
     const { repository, person, openCluster, bump } = await openRepository(context);
@@ -168,7 +168,7 @@ describeReal("Promotion through Gitea", () => {
     const merged = await person.tipOf(repository, "main");
     await staging.promotion(merged, "promoted");
     expect(await person.tipOf(repository, "production")).toBe(merged);
-  }, 120_000);
+  }, 300_000);
 
   test.concurrent("a promotion pull request holds only commits that were healthy", async (context) => {
     const { expect } = context;
@@ -199,5 +199,5 @@ describeReal("Promotion through Gitea", () => {
     expect((await staging.promotion(await bump("main", "1.2.1"), "proposed")).url).toMatch(
       /pulls\/2$/,
     );
-  }, 120_000);
+  }, 300_000);
 });

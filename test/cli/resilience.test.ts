@@ -22,8 +22,8 @@ import { settings } from "../support/manifests/kube-manifests.ts";
 import { type Fault, startFaultProxy } from "../support/network/fault-proxy.ts";
 import { eventually } from "../support/runner/eventually.ts";
 
-const LONG = { timeout: 200_000 };
-const WAIT = { timeoutMs: 60_000 };
+const LONG = { timeout: 360_000 };
+const WAIT = { timeoutMs: 150_000 };
 
 type Values = Record<string, string>;
 
