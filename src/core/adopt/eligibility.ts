@@ -4,9 +4,9 @@ import type { Manifest } from "../manifest/manifest.ts";
 import { holdsCredential } from "../object/credentials.ts";
 import { canonicalText, isJsonList, isJsonObject, type Json, type Step } from "../object/json.ts";
 import { objectKey } from "../object/object-id.ts";
-import type { FieldPath } from "../ownership/fields/path.ts";
+import { type FieldPath, parsePath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
-import { changesControlKeys, followPath, namesControlKey, parsePath, says } from "./paths.ts";
+import { changesControlKeys, followPath, namesControlKey, says } from "./paths.ts";
 
 /** Characters of a live value as JSON. */
 const VALUE_MAX = 64 * 1024;

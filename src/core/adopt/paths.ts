@@ -4,11 +4,9 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  parseJsonText,
   type Step,
   valueAt,
 } from "../object/json.ts";
-import { pointerSegments } from "../object/pointer.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
 
@@ -48,53 +46,6 @@ function indexOf(list: readonly Json[], element: PathElement): number | undefine
   const found = resolvePath(list, [read]);
   if (found.kind === "missing") return undefined;
   return read.kind === "index" ? read.index : list.indexOf(found.value);
-}
-
-/**
- * Reads the text of `formatPath` back. A number is read as an index only where the place turns out to be a list: until then it
- * is a field.
- *
- * @returns `undefined` for text that is no path.
- */
-export function parsePath(text: string): readonly PathElement[] | undefined {
-  if (text !== "" && !text.startsWith("/")) return undefined;
-  const elements = pointerSegments(text).map(parseSegment);
-  return elements.every((element) => element !== undefined) ? elements : undefined;
-}
-
-function parseSegment(segment: string): PathElement | undefined {
-  if (!segment.startsWith("[")) return { kind: "field", name: segment };
-  if (!segment.endsWith("]")) return undefined;
-  const inner = segment.slice(1, -1);
-  if (inner.startsWith("=")) {
-    const read = parseJsonText(inner.slice(1));
-    return read === undefined ? undefined : { kind: "value", value: read.value };
-  }
-  const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
-  if (typeof name === "string") return { kind: "field", name };
-  return parseKeys(inner);
-}
-
-function parseKeys(text: string): PathElement | undefined {
-  const keys = new Map<string, Json>();
-  let rest = text;
-  do {
-    const found = ATOMS.exec(rest);
-    const [name, value] = [found?.[1], found?.[2]].map(parseAtom);
-    if (found === null || typeof name !== "string" || value === undefined) return undefined;
-    keys.set(name, value);
-    rest = rest.slice(found[0].length);
-  } while (rest !== "");
-  return { kind: "key", keys };
-}
-
-/** `name=value`, each plain or a JSON scalar, and a comma when another one follows. */
-const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
-
-function parseAtom(text: string | undefined): Json | undefined {
-  if (text === undefined) return undefined;
-  const isJson = text.startsWith('"') || /^(?:true|false|null|-?\d[\d.eE+-]*)$/.test(text);
-  return isJson ? parseJsonText(text)?.value : text;
 }
 
 const OWN_KEYS: ReadonlySet<string> = new Set([

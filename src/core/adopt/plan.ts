@@ -2,6 +2,7 @@ import { groupBy } from "../base/group-by.ts";
 import type { Manifest, WrittenManifest } from "../manifest/manifest.ts";
 import { parseFile } from "../manifest/parsing/file.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../object/object-id.ts";
+import { parsePath } from "../ownership/fields/path.ts";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -13,7 +14,6 @@ import type {
 import type { Wish } from "./changes.ts";
 import { editParts, type ReadFile } from "./document-edits.ts";
 import { findUnadoptable, isBuilt } from "./eligibility.ts";
-import { parsePath } from "./paths.ts";
 import { READING_MAX, type ReadingBudget } from "./reading-budget.ts";
 
 /** Characters of a file that is edited. */

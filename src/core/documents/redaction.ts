@@ -1,4 +1,3 @@
-import { escapePathComponent } from "fast-json-patch";
 import { WITHHELD } from "../base/credential-names.ts";
 import { utf8Size } from "../base/encoding.ts";
 import { maskCredentials, showText } from "../base/masking.ts";
@@ -12,7 +11,7 @@ import {
   parseJson,
 } from "../object/json.ts";
 import type { ObjectId } from "../object/object-id.ts";
-import { pointerSegments } from "../object/pointer.ts";
+import { escapedSegments, pointerOf, pointerSegments } from "../object/pointer.ts";
 import type { BlockerStatus, DriftStatus } from "./status-document.ts";
 
 /**
@@ -44,7 +43,7 @@ export function redactValue(
   const isSecret = place.id.kind === "Secret" && place.id.group === "";
   // The number of replicas shows in every rollout anyway.
   if (place.isSensitive === true && place.path !== "/spec/replicas") return redactAgain(WITHHELD);
-  const shown = isSecret ? redactSecret(place.path.split("/").slice(1), value) : value;
+  const shown = isSecret ? redactSecret(escapedSegments(place.path), value) : value;
   return redactAgain(maskValue(place.path, shown));
 }
 
@@ -100,10 +99,8 @@ function cutText(text: string, sizeBytes: number): string {
 /** What may be shown of a path: an item of a set list is part of it. In a pointer the slashes of a URL are written otherwise. */
 export function showPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
-  const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(
-    (step) => `/${escapePathComponent(maskStep(step))}`,
-  );
-  return showText(steps.join(""));
+  const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
+  return showText(pointerOf(steps));
 }
 
 function maskStep(step: string): string {

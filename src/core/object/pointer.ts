@@ -1,4 +1,15 @@
-import { unescapePathComponent } from "fast-json-patch";
+import { escapePathComponent, unescapePathComponent } from "fast-json-patch";
+import type { Step } from "./json.ts";
+
+/** The JSON pointer of a list of keys and indexes. */
+export function pointerOf(steps: readonly Step[]): string {
+  return steps.map((step) => `/${escapePathComponent(String(step))}`).join("");
+}
+
+/** The segments of a pointer or path pattern as written, with `~0` and `~1` left in place. */
+export function escapedSegments(pointer: string): readonly string[] {
+  return pointer.split("/").slice(1);
+}
 
 /** The steps of a JSON pointer; text that is none is one step. @see https://www.rfc-editor.org/rfc/rfc6901#section-4 */
 export function pointerSegments(pointer: string): readonly string[] {

@@ -1,12 +1,13 @@
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
 import { findComputed } from "../adopt/eligibility.ts";
-import { followPath, parsePath } from "../adopt/paths.ts";
+import { followPath } from "../adopt/paths.ts";
 import { redactAgain, withoutSetItem } from "../documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { type SecretValues, textsOf } from "../inputs/secret-values.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { indexOfKey } from "../manifest/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../object/object-id.ts";
+import { parsePath } from "../ownership/fields/path.ts";
 
 /** Shorter values occur by chance. Their own fields are still recognized by path. */
 const VARIABLE_LENGTH_MIN = 4;

@@ -1,7 +1,8 @@
-import { escapePathComponent, type Operation } from "fast-json-patch";
+import { type Operation } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../base/control-keys.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../object/json.ts";
 import { resourceVersionOf } from "../object/live-object.ts";
+import { pointerOf } from "../object/pointer.ts";
 import { hasPath } from "./fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import { fieldPath } from "./fields/path.ts";
@@ -55,7 +56,7 @@ function isOurAnnotation(key: string): boolean {
 }
 
 function markAt(field: "labels" | "annotations"): (key: string) => string {
-  return (key) => `/metadata/${field}/${escapePathComponent(key)}`;
+  return (key) => pointerOf(["metadata", field, key]);
 }
 
 /** By the raw text: an entry of ours goes also when its fields cannot be read. */

@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject, valueAt } from "../object/json.ts";
+import { escapedSegments } from "../object/pointer.ts";
 import { itemsByName, namedItem } from "../ownership/fields/atomic-values.ts";
 import { formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesSegment } from "../ownership/fields/pattern.ts";
@@ -37,7 +38,7 @@ export function withoutCopiedValues(
 
 function startWalk(released: readonly ReleasedPath[], isRemoving: boolean): Walk {
   const copied = released.filter(({ kind }) => kind === "copied");
-  const patterns = copied.map(({ path }) => path.split("/").slice(1));
+  const patterns = copied.map(({ path }) => escapedSegments(path));
   return { patterns, isInItem: false, isRemoving };
 }
 

@@ -1,5 +1,6 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject, valueAt } from "../object/json.ts";
 import { isBuiltInKind } from "../object/kind-family.ts";
+import { escapedSegments } from "../object/pointer.ts";
 import { elementOf } from "../ownership/fields/diff.ts";
 import type { MergeShape } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath, type PathElement } from "../ownership/fields/path.ts";
@@ -31,7 +32,7 @@ export function replaceReleased(
 ): { readonly body: JsonObject; readonly places: readonly ReleasedPlace[] } {
   const trails = released
     .filter(({ kind }) => kind !== "member")
-    .map((by) => ({ by, rest: by.path.split("/").slice(1) }));
+    .map((by) => ({ by, rest: escapedSegments(by.path) }));
   const places: ReleasedPlace[] = [];
   // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
   function keepsEmpty(spot: Spot): boolean {

@@ -1,4 +1,3 @@
-import { escapePathComponent } from "fast-json-patch";
 import { folderOf, plainFolder } from "../../manifest/files/source-tree.ts";
 import {
   isJsonList,
@@ -6,11 +5,11 @@ import {
   type Json,
   type JsonObject,
   listAt,
-  type Step,
   textAt,
   textsAt,
   valueAt,
 } from "../../object/json.ts";
+import { pointerOf } from "../../object/pointer.ts";
 import { findChange, nest, wishFor } from "../changes.ts";
 import { openText } from "../text/document.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
@@ -255,8 +254,4 @@ function endsInLineBreak(value: Json | undefined): boolean {
   return (
     typeof value === "object" && value !== null && endsInLineBreak(Object.values(value).at(-1))
   );
-}
-
-function pointerOf(steps: readonly Step[]): string {
-  return steps.map((step) => `/${escapePathComponent(String(step))}`).join("");
 }

@@ -3,10 +3,10 @@ import { withoutGeneratedValues } from "../../inputs/generated/generated-fields.
 import type { WrittenManifest } from "../../manifest/manifest.ts";
 import { isJsonEqual, type Json, type Step, valueAt } from "../../object/json.ts";
 import { type ObjectId, objectKey } from "../../object/object-id.ts";
-import type { FieldPath } from "../../ownership/fields/path.ts";
+import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
 import { findChange, wishFor } from "../changes.ts";
-import { followPath, parsePath } from "../paths.ts";
+import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 
 /** A drift, as a change of the object that a build renders. */

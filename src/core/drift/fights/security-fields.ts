@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
+import { escapedSegments } from "../../object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
 /** Groups of which every kind says who may do what: RBAC and admission. */
@@ -27,7 +28,7 @@ export function isNeverStopped({
   live,
 }: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
   if (GROUPS.has(id.group) || id.kind.endsWith("NetworkPolicy")) return true;
-  const segments = path.split("/").slice(1);
+  const segments = escapedSegments(path);
   const [root] = segments;
   if (root === undefined || OUTSIDE.has(root)) return false;
   return (

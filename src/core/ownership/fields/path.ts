@@ -1,7 +1,7 @@
-import { escapePathComponent } from "fast-json-patch";
 import { memoizeByText } from "../../base/memoize.ts";
 import { compareText } from "../../base/text.ts";
 import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../object/json.ts";
+import { pointerOf, pointerSegments } from "../../object/pointer.ts";
 
 /**
  * One element of a FieldsV1 path (structured-merge-diff): a field, an item of a keyed list, an item of a set list, an index.
@@ -165,7 +165,7 @@ function compareMembers(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Jso
  * be ambiguous between brackets is written as a JSON string, and so is a field name that begins with a bracket.
  */
 export function formatPath(path: FieldPath): string {
-  return path.map((element) => `/${escapePathComponent(formatElement(element))}`).join("");
+  return pointerOf(path.map(formatElement));
 }
 
 function formatElement(element: PathElement): string {
@@ -192,3 +192,50 @@ function formatAtom(value: Json): string {
 const PLAIN = /^[^\s[\]{}",=]+$/;
 /** Text that would be read as a number, a boolean or null. */
 const JSON_WORD = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
+
+/**
+ * Reads the text of `formatPath` back. A number is read as an index only where the place turns out to be a list: until then it
+ * is a field.
+ *
+ * @returns `undefined` for text that is no path.
+ */
+export function parsePath(text: string): FieldPath | undefined {
+  if (text !== "" && !text.startsWith("/")) return undefined;
+  const elements = pointerSegments(text).map(parseSegment);
+  return elements.every((element) => element !== undefined) ? elements : undefined;
+}
+
+function parseSegment(segment: string): PathElement | undefined {
+  if (!segment.startsWith("[")) return { kind: "field", name: segment };
+  if (!segment.endsWith("]")) return undefined;
+  const inner = segment.slice(1, -1);
+  if (inner.startsWith("=")) {
+    const read = parseJsonText(inner.slice(1));
+    return read === undefined ? undefined : { kind: "value", value: read.value };
+  }
+  const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
+  if (typeof name === "string") return { kind: "field", name };
+  return parseItemKeys(inner);
+}
+
+function parseItemKeys(text: string): PathElement | undefined {
+  const keys = new Map<string, Json>();
+  let rest = text;
+  do {
+    const found = ATOMS.exec(rest);
+    const [name, value] = [found?.[1], found?.[2]].map(parseAtom);
+    if (found === null || typeof name !== "string" || value === undefined) return undefined;
+    keys.set(name, value);
+    rest = rest.slice(found[0].length);
+  } while (rest !== "");
+  return { kind: "key", keys };
+}
+
+/** `name=value`, each plain or a JSON scalar, and a comma when another one follows. */
+const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
+
+function parseAtom(text: string | undefined): Json | undefined {
+  if (text === undefined) return undefined;
+  const isJson = text.startsWith('"') || JSON_WORD.test(text);
+  return isJson ? parseJsonText(text)?.value : text;
+}

@@ -2,6 +2,7 @@ import { escapePathComponent } from "fast-json-patch";
 import type { Lint } from "../../manifest/manifest.ts";
 import { isJsonList, isJsonObject, type Json } from "../../object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey } from "../../object/object-id.ts";
+import { escapedSegments } from "../../object/pointer.ts";
 import { matchesSegment } from "../../ownership/fields/pattern.ts";
 import { nameAllowRule } from "../../ownership/rules/allow-rules.ts";
 import { nameIgnoreRule } from "../../released/released-path.ts";
@@ -71,7 +72,7 @@ function selectMatches(key: ObjectKey, { cases, look }: World): Matches | undefi
   if (item === undefined) return undefined;
   const matches = look.memos.call(listRules, look.rules).map((rule) => {
     if (!isFor(rule, item.manifest.id)) return undefined;
-    const wanted = rule.path.split("/").slice(1);
+    const wanted = escapedSegments(rule.path);
     return hasPlace(item.manifest.body, wanted) || hasPlace(item.live ?? null, wanted);
   });
   return matches.some((each) => each !== undefined) ? matches : undefined;
