@@ -1,6 +1,6 @@
-import { POLICY_DENIAL } from "../../core/access/denial.ts";
 import type { AccessPolicy } from "../../core/access/policy.ts";
 import { ClusterError } from "../../core/base/errors.ts";
+import { POLICY_DENIAL } from "../../core/base/stored-phrases.ts";
 import type { RefusalStatus } from "../../core/documents/status-document.ts";
 import type { Lint } from "../../core/manifest/manifest.ts";
 import type { JsonObject } from "../../core/object/json.ts";

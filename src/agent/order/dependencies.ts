@@ -4,6 +4,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { withoutReady } from "../../core/documents/status-predicates.ts";
 import type { Desired, StackWait } from "../../core/plan/model/look.ts";
+import { reasonInfo } from "../../core/rollout/reasons.ts";
 import { withDependencies } from "../../core/stacks/related.ts";
 import { checkDependency, waitForStack } from "../../core/stacks/rollout.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -69,9 +70,7 @@ export class StackDependencies {
   /** Whether the stack is held by something that is expected to end by itself. */
   get isWaiting(): boolean {
     if (this.#waits.length === 0) return this.retryAtMs !== undefined;
-    return this.#waits.every(({ blocker }) =>
-      ["RollingOut", "NotObserved"].includes(blocker.reason),
-    );
+    return this.#waits.every(({ blocker }) => reasonInfo(blocker.reason).endsBy === "progress");
   }
 
   get retryAtMs(): number | undefined {

@@ -1,6 +1,7 @@
 import { CommanderError, type Command as Program } from "commander";
 import type { Parsed, Problem } from "../../core/base/problem.ts";
 import { suggestKey } from "../../core/base/spelling.ts";
+import { DID_YOU_MEAN } from "../../core/base/stored-phrases.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
@@ -126,7 +127,7 @@ function unknownOption(written: string, asked: Asked): Parsed<never> {
 
 function suggest(written: string, known: readonly string[]): string | undefined {
   const suggestion = suggestKey(written, known);
-  return suggestion === undefined ? undefined : `did you mean "${suggestion}"?`;
+  return suggestion === undefined ? undefined : `${DID_YOU_MEAN} "${suggestion}"?`;
 }
 
 function listOf(program: Program): string {

@@ -7,6 +7,7 @@ import type {
   SubresourceBlame,
   UnownedBlame,
 } from "../../core/documents/blame.ts";
+import { isSetByAgent } from "../../core/documents/drift-entries.ts";
 import { valueText } from "../../core/messages/drift.ts";
 import { parseObjectId } from "../../core/object/object-id.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -143,6 +144,7 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
     what: index === 0 ? `${field.where}${value}` : `${field.where} (shared)`,
     remark: remarkOf(
       owner,
+      field,
       index === 0 && desired !== undefined ? `Git says ${valueText(desired)}` : "",
     ),
     tone: TONES[owner.standing],
@@ -158,9 +160,14 @@ const TONES: Readonly<Record<OwnerBlame["standing"], Tone>> = {
   foreign: "bad",
 };
 
-function remarkOf({ why, named }: OwnerBlame, desired: string): string {
+function remarkOf(
+  { why, named, standing }: OwnerBlame,
+  field: FieldBlame,
+  desired: string,
+): string {
+  const isFromGit = standing === "own" && field.setByGit && !isSetByAgent(field.path);
   const parts = [
-    ...(why === "from Git" ? [] : [why]),
+    ...(isFromGit ? [] : [why]),
     ...(named ? [] : ["the server merged several managers into this entry"]),
     ...(desired === "" ? [] : [desired]),
   ];

@@ -1,8 +1,8 @@
+import { POLICY_DENIAL } from "../base/stored-phrases.ts";
+
 /** The API server names the verb and namespace of a denied request only in this text. */
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
-
-export const POLICY_DENIAL = "denied by the configuration";
 
 /** Verbs that are needed together, so that one correction is enough. */
 const VERB_SETS = [

@@ -7,6 +7,7 @@ import {
   markdownSentence,
   markdownTable,
 } from "../messages/markdown.ts";
+import { reasonInfo } from "../rollout/reasons.ts";
 import { diffLines } from "./lines.ts";
 import {
   changeVerb,
@@ -100,17 +101,16 @@ function listTables(review: Review): readonly Table[] {
   ];
 }
 
+/** For failures that are not blockers. */
 const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
   ["validation", "Invalid file"],
   ["immutable", "Immutable field"],
   ["prune-limit", "Prune limit"],
-  ["VersionUnsatisfiable", "Unsatisfiable version"],
-  ["TargetNotFound", "Missing dependency"],
   ["Deadlock", "Deadlock"],
 ]);
 
 function failureText({ where, code, message }: Failure, { name }: Review): string {
-  const title = FAILURE_TITLES.get(code) ?? "Cannot be applied";
+  const title = FAILURE_TITLES.get(code) ?? reasonInfo(code).failureTitle ?? "Cannot be applied";
   const isNamed = code !== "validation" && message.includes(where);
   const place = isNamed ? "" : `${markdownCode(code === "validation" ? where : name(where))} `;
   return `- **${title}:** ${place}${markdownSentence(message)}`;

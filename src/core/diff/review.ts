@@ -7,13 +7,7 @@ import {
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
 import { type Naming, nameObjects } from "../messages/objects.ts";
-
-/** Reasons that waiting does not end. */
-const FAILING_REASONS: ReadonlySet<string> = new Set([
-  "VersionUnsatisfiable",
-  "OwnedByOther",
-  "TargetNotFound",
-]);
+import { reasonInfo } from "../rollout/reasons.ts";
 
 /** Something that would stop a sync, or a part of it. */
 export interface Failure {
@@ -80,10 +74,8 @@ function findFailures(status: StackStatus): readonly Failure[] {
 
 /** A kind whose CRD comes with the same commit only waits for that CRD. */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
-  return (
-    FAILING_REASONS.has(reason) ||
-    (to === id && (reason === "NotServed" || reason === "Unreadable"))
-  );
+  const { failsPreview } = reasonInfo(reason);
+  return failsPreview === "always" || (failsPreview === "own-object" && to === id);
 }
 
 /** The members of a deadlock all have the same error. */

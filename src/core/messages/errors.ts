@@ -1,5 +1,6 @@
 import type { ClusterErrorCode, SourceErrorCode } from "../base/errors.ts";
 import type { Problem } from "../base/problem.ts";
+import { DID_YOU_MEAN } from "../base/stored-phrases.ts";
 import { countText, shortCommit } from "../base/text.ts";
 import type { LeftOutStatus, RefusalStatus } from "../documents/status-document.ts";
 import type { Lint } from "../manifest/manifest.ts";
@@ -12,7 +13,7 @@ export function describeProblem({ where, what, expected }: Problem): string {
 function hint(expected: string): string {
   if (expected === "") return "";
   // A suggestion is a question, not a thing.
-  return expected.startsWith("did you mean") ? `; ${expected}` : `; expected ${expected}`;
+  return expected.startsWith(DID_YOU_MEAN) ? `; ${expected}` : `; expected ${expected}`;
 }
 
 /** What a person can do about a refusal; empty where that differs from case to case, so that the message says it. */

@@ -1,3 +1,4 @@
+import { BEING_DELETED } from "../base/stored-phrases.ts";
 import { countText } from "../base/text.ts";
 import { parseTime } from "../base/time.ts";
 import { protectionsWithKey } from "../catalogue/marks/matching.ts";
@@ -81,7 +82,7 @@ function explainFate(
   const why = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {
     case "prune":
-      if (reason.startsWith("it is being deleted")) return `${why}, ${reason}`;
+      if (reason.startsWith(BEING_DELETED)) return `${why}, ${reason}`;
       return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
     case "hold":
       return `${why}, not deleted yet: ${reason}`;

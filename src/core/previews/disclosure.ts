@@ -1,3 +1,4 @@
+import { CONFIRM_COMMAND } from "../base/stored-phrases.ts";
 import { countText } from "../base/text.ts";
 import { diffFields } from "../diff/fields.ts";
 import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
@@ -9,6 +10,7 @@ import { isJsonEqual, type JsonObject } from "../object/json.ts";
 import { podTemplateOf } from "../object/live-object.ts";
 import { type Look } from "../plan/model/look.ts";
 import { replacesPods } from "../plan/result/pod-replacement.ts";
+import { reasonInfo } from "../rollout/reasons.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
 import type { Comparison } from "./comparison.ts";
 import { stableBody } from "./comparison.ts";
@@ -17,13 +19,7 @@ const WITHHELD =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
 
 /** Their messages are made of names and of Git's own text. */
-const PUBLIC_CODES: ReadonlySet<string> = new Set([
-  "refused-component",
-  "prune-limit",
-  "Deadlock",
-  "TargetNotFound",
-  "NotServed",
-]);
+const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
 
 const NAMES_MAX = 5;
 
@@ -66,7 +62,7 @@ export function reviewPullRequest(findings: Findings): Review {
   // `--confirm-prune` needs the id of the merge commit, which does not exist yet.
   const pruned = planned.orphans.map((each) => ({
     ...each,
-    reason: each.reason.replace(/, or run: .*/, " to the merge commit"),
+    reason: each.reason.replace(new RegExp(`${CONFIRM_COMMAND}.*`), " to the merge commit"),
   }));
   const review = reviewPlan({ ...planned, objects, orphans: pruned });
   const { failures, notes } = sortFailures(review, findings, isPrivate);
@@ -113,7 +109,8 @@ function sortFailures(
       if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
       continue;
     }
-    const isPublic = PUBLIC_CODES.has(code) || !isPrivate(where);
+    const isPublic =
+      PUBLIC_CODES.has(code) || reasonInfo(code).isPublic === true || !isPrivate(where);
     failures.push({
       where,
       code,

@@ -1,26 +1,8 @@
 import type { ObjectId } from "../object/object-id.ts";
+import { type REASONS } from "./reasons.ts";
 
 /** Why a gate is shut. Stable: for logs, metrics, tests and the JSON output. */
-export type ReasonCode =
-  | "TargetNotFound"
-  | "TargetNotApplied"
-  | "TargetTerminating"
-  | "NotObserved"
-  | "RollingOut"
-  | "NotReady"
-  | "VersionUnknown"
-  | "VersionBehind"
-  | "VersionAhead"
-  | "VersionOutOfRange"
-  | "VersionUnsatisfiable"
-  | "StatusBehindPods"
-  | "ExternalUnreachable"
-  | "Stalled"
-  | "Cycle"
-  | "Unreadable"
-  | "NotServed"
-  | "Refused"
-  | "OwnedByOther";
+export type ReasonCode = keyof typeof REASONS;
 
 /** The origin of a blocker that is about the object itself: `to` is its own id. */
 export const OWN_ORIGIN = "structure:object";

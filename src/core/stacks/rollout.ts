@@ -6,6 +6,7 @@ import type { Graph } from "../graph/model/edge.ts";
 import { nameObjects } from "../messages/objects.ts";
 import { type ObjectKey, objectKey } from "../object/object-id.ts";
 import type { StackWait } from "../plan/model/look.ts";
+import { reasonInfo } from "../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../rollout/verdict.ts";
 import { isAtRest } from "../status/rest.ts";
 
@@ -50,7 +51,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
 
   const own: ReadonlyMap<string, number> = graph.tiers;
   const back = status.objects.flatMap(({ blockers }) => blockers.filter(({ to }) => own.has(to)));
-  const cycle = back.find(({ reason }) => NEEDS_CHANGE.has(reason));
+  const cycle = back.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
   if (cycle !== undefined) {
     return waitForStack(
       status.name,
@@ -65,13 +66,6 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
     exempt: findDowngraded(ahead, graph),
   };
 }
-
-/** Reasons that end with a change of the target. */
-const NEEDS_CHANGE: ReadonlySet<string> = new Set([
-  "TargetNotFound",
-  "VersionBehind",
-  "VersionOutOfRange",
-]);
 
 type Explanation = readonly [ReasonCode, string];
 

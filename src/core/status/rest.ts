@@ -2,18 +2,9 @@ import { isDenial } from "../access/denial.ts";
 import { once } from "../base/memoize.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart, withoutReady } from "../documents/status-predicates.ts";
+import { reasonInfo } from "../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../rollout/verdict.ts";
 import { indexStatuses } from "./object-statuses.ts";
-
-/** Reasons that no progress of a target ends: somebody has to change something. */
-const STUCK_REASONS: ReadonlySet<string> = new Set([
-  "VersionUnsatisfiable",
-  "OwnedByOther",
-  "Cycle",
-  "Refused",
-  "Stalled",
-  "NotServed",
-]);
 
 /**
  * Whether nothing of the stack moves any more by itself: every object is Ready, Done, Stalled, Skipped, refused, only
@@ -94,5 +85,5 @@ function isStuck(object: ObjectStatus, blocker: BlockerStatus, others: Others): 
   if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
   if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
-  return (isOwn && STUCK_REASONS.has(blocker.reason)) || others.isResting(blocker.to);
+  return (isOwn && reasonInfo(blocker.reason).endsBy === "user") || others.isResting(blocker.to);
 }

@@ -1,6 +1,7 @@
 import type { z } from "zod";
 import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
+import { DID_YOU_MEAN } from "../../base/stored-phrases.ts";
 import { isJsonObject, type Step, textAt } from "../../object/json.ts";
 import { readIssueNote } from "./fields.ts";
 import type { LocatedYaml } from "./locations.ts";
@@ -37,7 +38,7 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
   const meant = issue.code === "invalid_value" ? findMeant(issue.values, path, yaml) : undefined;
   if (meant !== undefined) {
     const what = `${name} has the unsupported value ${keyText(meant.written)}`;
-    return [{ where, what, expected: `did you mean "${meant.known}"?` }];
+    return [{ where, what, expected: `${DID_YOU_MEAN} "${meant.known}"?` }];
   }
   return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
 }
@@ -71,7 +72,9 @@ function describeUnknownKey(
     };
   }
   const suggestion = suggestKey(key, known);
-  if (suggestion !== undefined) return { where, what, expected: `did you mean "${suggestion}"?` };
+  if (suggestion !== undefined) {
+    return { where, what, expected: `${DID_YOU_MEAN} "${suggestion}"?` };
+  }
   const expected = known.length === 0 ? "the key to be removed" : `one of ${known.join(", ")}`;
   return { where, what, expected };
 }

@@ -1,5 +1,6 @@
 import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
+import { DID_YOU_MEAN } from "../../base/stored-phrases.ts";
 import { pathText, quoted, truncate, visibleText } from "../../base/text.ts";
 import {
   findSubstituted,
@@ -72,7 +73,7 @@ export function parseObject(written: JsonObject, parent: ValueSource): ParsedObj
   const problems = [...misspelt].map(([right, near]) => ({
     where: whereOf(source, [near]),
     what: `unknown key ${quoted(near)} in a Kubernetes object`,
-    expected: `did you mean "${right}"?`,
+    expected: `${DID_YOU_MEAN} "${right}"?`,
   }));
   return { ...parsed, problems: [...problems, ...parsed.problems] };
 }

@@ -3,7 +3,7 @@ import { findComponents } from "../../graph/order/components.ts";
 import { findCycles } from "../../graph/order/cycles.ts";
 import { explainDeadlock, type FirmWait } from "../../messages/blockers.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../object/object-id.ts";
-import type { ReasonCode } from "../../rollout/verdict.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
 import { findLockstepInto, restsAsItIs, type World } from "../context/world.ts";
 import type { ObjectCase } from "../desired/object-case.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
@@ -82,17 +82,6 @@ function byTarget(a: FirmWait, b: FirmWait): number {
   return compareText(objectKey(a.target), objectKey(b.target));
 }
 
-/**
- * Reasons that only a write of the other object ends, once that one rests. Any other may end by itself (`RollingOut`), by a person
- * (`OwnedByOther`), or never (`VersionUnsatisfiable`).
- */
-const ENDED_BY_WRITE: ReadonlySet<ReasonCode> = new Set([
-  "TargetNotApplied",
-  "VersionBehind",
-  "VersionAhead",
-  "VersionOutOfRange",
-]);
-
 /** By object. */
 type Waits = ReadonlyMap<ObjectKey, readonly FirmWait[]>;
 
@@ -118,7 +107,7 @@ function waitsOf(key: ObjectKey, plan: ObjectPlan, world: World): readonly FirmW
   const { id } = plan.ref;
   const others = plan.blockers.length - 1;
   return plan.blockers
-    .filter(({ note, reason }) => note === undefined && ENDED_BY_WRITE.has(reason))
+    .filter(({ note, reason }) => note === undefined && reasonInfo(reason).endsBy === "write")
     .map(({ to, gate, origin, reason }) => {
       const isOfTarget = reason === "VersionAhead";
       return { dependent: id, target: to, gate, origin, reason, isOfTarget, others };

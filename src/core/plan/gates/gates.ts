@@ -1,3 +1,4 @@
+import { ANY_VERSION } from "../../base/stored-phrases.ts";
 import { waveEdge } from "../../graph/annotations/waves.ts";
 import { declaredVersion } from "../../graph/declared-version.ts";
 import { type Edge, pairOf } from "../../graph/model/edge.ts";
@@ -312,6 +313,6 @@ function checkOutsiders(
     ask(world, { ask: "dependents", ref: item.ref });
     return { blockers: [], isAsking: true };
   }
-  const want = declaredVersion(write.body, paths) ?? "a version";
+  const want = declaredVersion(write.body, paths) ?? ANY_VERSION;
   return { blockers: found.unseen.map((each) => unseenBlocker(each, want)), isAsking: false };
 }

@@ -1,3 +1,4 @@
+import { CONFIRM_COMMAND } from "../../base/stored-phrases.ts";
 import { findMark, nameMark } from "../../catalogue/marks/matching.ts";
 import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
 import type { JsonObject } from "../../object/json.ts";
@@ -10,5 +11,5 @@ export function findMissingConfirmation(
 ): string | undefined {
   const mark = findMark(object, ["confirm"]);
   if (mark === undefined || confirmedPrune === desired.revision) return undefined;
-  return `${nameMark(mark)}: ${mark.value} asks for confirmation: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}", or run: lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  return `${nameMark(mark)}: ${mark.value} asks for confirmation: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"${CONFIRM_COMMAND}lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
 }

@@ -1,4 +1,5 @@
 import { groupBy } from "../../base/group-by.ts";
+import { CONFIRM_COMMAND } from "../../base/stored-phrases.ts";
 import { countText } from "../../base/text.ts";
 import { PRUNE_TRAILER } from "../../inventory/stack-parent.ts";
 import { isHookTask } from "../../manifest/hook-annotations.ts";
@@ -28,7 +29,7 @@ export function findPruneBrake(going: readonly Orphan[], look: Look): string | u
   const what = isEmpty
     ? "Git contains no objects"
     : `prune limit exceeded (${countText(count, "object")} of ${members.size})`;
-  return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}", or run: lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"${CONFIRM_COMMAND}lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
 }
 
 /** Kinds that get a new name with each change, because they are immutable or restart their consumers that way. */

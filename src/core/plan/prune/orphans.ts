@@ -1,6 +1,7 @@
 import { CONTROL_KEYS } from "../../base/control-keys.ts";
 import { groupBy } from "../../base/group-by.ts";
 import { once } from "../../base/memoize.ts";
+import { BEING_DELETED } from "../../base/stored-phrases.ts";
 import { type JsonObject, listAt, textAt } from "../../object/json.ts";
 import {
   annotationOf,
@@ -312,8 +313,8 @@ function rememberOrphan(
 function goingText(object: JsonObject): string {
   const finalizers = listAt(object, "metadata", "finalizers").map(String).join(", ");
   return finalizers === ""
-    ? "it is being deleted"
-    : `it is being deleted and waits for finalizers: ${finalizers}`;
+    ? BEING_DELETED
+    : `${BEING_DELETED} and waits for finalizers: ${finalizers}`;
 }
 
 /** A refused delete is not tried again before its time, nor are those that go together with it. */

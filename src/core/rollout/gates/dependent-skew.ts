@@ -1,3 +1,4 @@
+import { ANY_VERSION } from "../../base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import type { VersionOptions } from "../versions/running.ts";
 import {
@@ -33,7 +34,7 @@ export function checkDependent(
   const ceil = ceilOf(party, options(paths));
   if (ceil.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
   if (party.sighting === "unreadable") {
-    return gateOfVerdict(edge, party, assessPresence(party), text ?? "a version");
+    return gateOfVerdict(edge, party, assessPresence(party), text ?? ANY_VERSION);
   }
   const known = highestOf(knownVersions(party, options(paths)));
   return written === undefined
@@ -113,7 +114,7 @@ function unknownTargetGate(
 ): GateFinding {
   if (known === undefined) return OPEN;
   const detail = `it runs ${known.text}, but ${newVersion(text)} is not a valid version to compare with`;
-  return unknownVersionGate(edge, party, "a version", detail);
+  return unknownVersionGate(edge, party, ANY_VERSION, detail);
 }
 
 function newVersion(text: string | undefined): string {

@@ -1,6 +1,7 @@
 import { type Edge, gateText } from "../../graph/model/edge.ts";
 import type { ObjectId } from "../../object/object-id.ts";
 import type { Party } from "../party.ts";
+import { reasonInfo } from "../reasons.ts";
 import type { Blocker, ReasonCode, Verdict } from "../verdict.ts";
 
 /** What looking at gates found: those that are shut, and those that were let open against the rule. */
@@ -32,7 +33,7 @@ export function shutGate(edge: Edge, party: Party, gate: ShutGate): GateFinding 
   const { stall } = party;
   const essence = { to: party.id, gate: gateText(edge.gate), origin: edge.origin, want: gate.want };
   const blocker: Blocker =
-    stall !== undefined && WAITS.has(gate.reason)
+    stall !== undefined && reasonInfo(gate.reason).becomesStalled
       ? { ...essence, reason: "Stalled", have: `${gate.have}; ${stall}` }
       : { ...essence, reason: gate.reason, have: gate.have };
   return { blockers: [blocker], overrides: [] };
@@ -75,16 +76,3 @@ export function unknownVersionGate(
 export function refusedGate(edge: Edge, target: Party, refusal: string): GateFinding {
   return shutGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
 }
-
-/** Reasons that a stall explains: something is expected to move and does not. */
-const WAITS: ReadonlySet<ReasonCode> = new Set([
-  "TargetNotApplied",
-  "NotObserved",
-  "RollingOut",
-  "NotReady",
-  "VersionUnknown",
-  "VersionBehind",
-  "VersionAhead",
-  "VersionOutOfRange",
-  "StatusBehindPods",
-]);

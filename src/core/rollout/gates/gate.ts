@@ -1,3 +1,4 @@
+import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
 import type { VersionPaths } from "../../graph/declared-version.ts";
 import type { Edge, Gate } from "../../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
@@ -130,5 +131,5 @@ function silenceOf(unknown: readonly string[], texts: readonly string[]): string
   const strange = texts.find((text) => parseVersion(text) === undefined);
   if (strange !== undefined) return `${strange} is not a valid version`;
   if (texts.length === 0) return "it declares no version";
-  return unknown[0] === undefined ? undefined : `${unknown[0]} reports no version`;
+  return unknown[0] === undefined ? undefined : `${unknown[0]} ${REPORTS_NO_VERSION}`;
 }

@@ -1,4 +1,5 @@
 import type { Memos } from "../../base/memoize.ts";
+import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
 import { versionRuleOf } from "../../graph/declared-version.ts";
 import { isBuiltInKind } from "../../object/kind-family.ts";
 import { idOf, isTerminating } from "../../object/live-object.ts";
@@ -130,7 +131,7 @@ function reportsVersion({ object, facts }: RolloutReading, { paths }: VersionOpt
 function assessSilence({ unknown }: VersionReading): Verdict {
   return unknown[0] === undefined
     ? OK
-    : waiting("VersionUnknown", `${unknown[0]} reports no version`);
+    : waiting("VersionUnknown", `${unknown[0]} ${REPORTS_NO_VERSION}`);
 }
 
 function withRecreation(party: Party, verdict: Verdict): Verdict {

@@ -1,3 +1,4 @@
+import { ANY_VERSION } from "../../base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import type { Edge } from "../../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
@@ -180,7 +181,7 @@ function checkRollout({ end, paths }: Upward): GateFinding {
   const text = wantedVersion(party, paths);
   if (parseVersion(text) !== undefined) return rollout;
   const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
-  return unknownVersionGate(edge, party, "a version", detail);
+  return unknownVersionGate(edge, party, ANY_VERSION, detail);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { REPORTS_NO_VERSION } from "../../base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import type { Party } from "../party.ts";
@@ -85,7 +86,7 @@ function silenceOf(versions: VersionReading): Bound | undefined {
   if (versions.declared === undefined) return { kind: "unknown", detail: "it declares no version" };
   const [silent] = versions.unknown;
   if (silent === undefined) return undefined;
-  return { kind: "unknown", detail: `${silent} reports no version` };
+  return { kind: "unknown", detail: `${silent} ${REPORTS_NO_VERSION}` };
 }
 
 function boundOf(

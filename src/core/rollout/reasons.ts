@@ -1,0 +1,202 @@
+import { ANY_VERSION, REPORTS_NO_VERSION } from "../base/stored-phrases.ts";
+
+/** Describes a closed gate from what it requires and what was observed. */
+type Message = (gate: { readonly want: string; readonly have: string }) => string;
+
+/** How blockers with one reason code are classified and described. */
+interface Reason {
+  /**
+   * What opens the gate:
+   * - `progress`: the target's controller, with no action needed.
+   * - `write`: only a write of the target, once the target is at rest. A cycle of such waits is a deadlock.
+   * - `user`: a change by a user, so `sync` stops waiting.
+   * - `unknown`: it depends on the cause, so `sync` keeps waiting.
+   */
+  readonly endsBy: "progress" | "write" | "user" | "unknown";
+  /** Whether a plan lists it under "Would fail". `own-object`: only if the blocker names the held object itself. */
+  readonly failsPreview: "always" | "own-object" | "never";
+  /** Whether the code is replaced by `Stalled` while the target is stalled. */
+  readonly becomesStalled: boolean;
+  /** The target must be created or change its version. Between two stacks, such a wait can close a cycle with `dependsOn`. */
+  readonly needsTargetChange?: true;
+  /** Its title under "Would fail", if not the default. */
+  readonly failureTitle?: string;
+  /** The message holds only names and text from Git, so a pull request preview may show it for any object. */
+  readonly isPublic?: true;
+  /** The message is about the held object, and needs no "waits for" or "is held" before it. */
+  readonly isWholeSentence?: true;
+  readonly message: Message;
+}
+
+/** Every reason for a closed gate. The codes are public and stable: see docs/reference/reason-codes.md. */
+export const REASONS = {
+  TargetNotFound: {
+    endsBy: "unknown",
+    failsPreview: "always",
+    becomesStalled: false,
+    needsTargetChange: true,
+    failureTitle: "Missing dependency",
+    isPublic: true,
+    message: withDetail("it is neither in the cluster nor in Git"),
+  },
+  TargetNotApplied: {
+    endsBy: "write",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withDetail("its own change is not applied yet"),
+  },
+  TargetTerminating: {
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: withDetail("it is being deleted"),
+  },
+  NotObserved: {
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withDetail("its controller has not seen the change yet"),
+  },
+  RollingOut: {
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withDetail("it is rolling out"),
+  },
+  NotReady: {
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withDetail("it is not ready"),
+  },
+  VersionUnknown: {
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withWantedVersion(unknownVersion),
+  },
+  VersionBehind: {
+    endsBy: "write",
+    failsPreview: "never",
+    becomesStalled: true,
+    needsTargetChange: true,
+    message: withWantedVersion(runningVersion),
+  },
+  VersionAhead: {
+    endsBy: "write",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: (gate) => `${runningVersion(gate)}, which is above ${gate.want}`,
+  },
+  VersionOutOfRange: {
+    endsBy: "write",
+    failsPreview: "never",
+    becomesStalled: true,
+    needsTargetChange: true,
+    message: (gate) => `${runningVersion(gate)}, which is outside of ${gate.want}`,
+  },
+  VersionUnsatisfiable: {
+    endsBy: "user",
+    failsPreview: "always",
+    becomesStalled: false,
+    failureTitle: "Unsatisfiable version",
+    message: ({ have, want }) =>
+      `Git declares ${have} for it, but ${want} is required; change one of the versions in Git`,
+  },
+  StatusBehindPods: {
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: withWantedVersion(withDetail("its status is behind its pods")),
+  },
+  ExternalUnreachable: {
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: withDetail("the external target is unavailable"),
+  },
+  Stalled: {
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: withDetail("it is making no progress"),
+  },
+  Cycle: {
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: withDetail("the two are in a dependency cycle"),
+  },
+  Unreadable: {
+    endsBy: "unknown",
+    failsPreview: "own-object",
+    becomesStalled: false,
+    message: withDetail("it could not be read"),
+  },
+  NotServed: {
+    endsBy: "user",
+    failsPreview: "own-object",
+    becomesStalled: false,
+    isPublic: true,
+    message: withDetail("the cluster does not serve its kind yet"),
+  },
+  Refused: {
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: withDetail("it was rejected"),
+  },
+  OwnedByOther: {
+    endsBy: "user",
+    failsPreview: "always",
+    becomesStalled: false,
+    isWholeSentence: true,
+    message: ({ have, want }) => `belongs to ${have}; managing it here requires ${want}`,
+  },
+} as const satisfies Record<string, Reason>;
+
+/** For a code that a later release stored. */
+const UNKNOWN_REASON: Reason = {
+  endsBy: "unknown",
+  failsPreview: "never",
+  becomesStalled: false,
+  message: withDetail("its gate is closed"),
+};
+
+const BY_CODE: ReadonlyMap<string, Reason> = new Map(Object.entries(REASONS));
+
+export function reasonInfo(code: string): Reason {
+  return BY_CODE.get(code) ?? UNKNOWN_REASON;
+}
+
+/** Appends the observed detail (`2 of 3 pods updated`). An observation that is a sentence (`it is paused`) replaces the summary. */
+function withDetail(summary: string): Message {
+  return ({ have }) => {
+    if (have === "" || have === summary) return summary;
+    return isSentence(have) ? have : `${summary}: ${have}`;
+  };
+}
+
+function withWantedVersion(message: Message): Message {
+  return (gate) =>
+    gate.want === "" || gate.want === ANY_VERSION
+      ? message(gate)
+      : `${message(gate)}, ${gate.want} wanted`;
+}
+
+function runningVersion({ have }: Parameters<Message>[0]): string {
+  if (have === "") return "it runs another version";
+  return isSentence(have) ? have : `it runs ${have}`;
+}
+
+/** An operator takes time to write its first status, so a missing version should not read like an error. */
+function unknownVersion({ want, have }: Parameters<Message>[0]): string {
+  const emptyStatus = `status ${REPORTS_NO_VERSION}`;
+  return have.startsWith(emptyStatus)
+    ? `it has not reported a version yet${have.slice(emptyStatus.length)}`
+    : withDetail("the version that it runs is not known")({ want, have });
+}
+
+function isSentence(text: string): boolean {
+  return /^(?:its?|the) /.test(text);
+}
