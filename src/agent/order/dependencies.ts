@@ -29,7 +29,7 @@ interface Parts {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
   readonly otherStacks: OtherStacks;
-  readonly status: StackStatus;
+  readonly currentStatus: () => StackStatus;
 }
 
 interface Answer {
@@ -77,7 +77,7 @@ export class StackDependencies {
     const atMs = (this.#opened?.atMs ?? -Infinity) + NEW_KIND_MS;
     const missesKind =
       this.#passAtMs < atMs &&
-      withoutReady(this.#parts.status.objects).some(({ blockers }) =>
+      withoutReady(this.#parts.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
     return missesKind || this.#waits.length > 0

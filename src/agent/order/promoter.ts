@@ -25,7 +25,10 @@ const RETRY_MS = 60_000;
 /** After this long without a known state, the healthy time starts again. */
 const UNKNOWN_MS_MAX = 30_000;
 
-type Parts = PublishContext & { readonly otherStacks: OtherStacks };
+interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
+  readonly otherStacks: Pick<OtherStacks, "read">;
+}
+
 type Outcome = Omit<PromotionStatus, "branch" | "commit">;
 
 interface Target extends PromoteConfig {
@@ -64,7 +67,7 @@ export class Promoter {
   /** Called after each pass, so that trouble between two checks is not missed. */
   notePass(): void {
     if (this.#healthy === undefined) return;
-    if (findObstacle(this.#parts.status, this.#healthy.commit) !== undefined) {
+    if (findObstacle(this.#parts.currentStatus(), this.#healthy.commit) !== undefined) {
       this.#healthy = undefined;
     }
   }
@@ -74,7 +77,7 @@ export class Promoter {
     if (target === undefined) return;
     const { elector, setup } = this.#parts;
     while (!signal.aborted) {
-      const commit = this.#parts.status.revision;
+      const commit = this.#parts.currentStatus().revision;
       const isOpen = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
       if (!elector.isLeader) this.#healthy = undefined;
       else if (isOpen) {
@@ -129,7 +132,7 @@ export class Promoter {
         return { status, wanted: haveSameCommits(stack, setup.config) ? commit : status.revision };
       }),
     );
-    const all = [{ status: this.#parts.status, wanted: commit }, ...others];
+    const all = [{ status: this.#parts.currentStatus(), wanted: commit }, ...others];
     return {
       reason: all.flatMap(({ status, wanted }) => findObstacle(status, wanted) ?? [])[0],
       isKnown: all.every(({ status }) => rolloutOf(status) !== undefined),
@@ -142,7 +145,7 @@ export class Promoter {
     const mayPush = (): boolean =>
       elector.isLeader &&
       this.#healthy?.commit === commit &&
-      this.#parts.status.rollout === "complete";
+      this.#parts.currentStatus().rollout === "complete";
     if (head === undefined) {
       return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
     }

@@ -61,9 +61,12 @@ export interface Preview {
 
 type Rendered = CheckOut & { readonly placeholders: readonly string[] };
 
+/** What the preview planner reads of the running stack. */
+export type PreviewedStack = Pick<Reconciler, "setup" | "source" | "status">;
+
 /** Plans pull requests against one state of the running stack. They share a render cache. */
 export class PreviewPlanner {
-  readonly #stack: Reconciler;
+  readonly #stack: PreviewedStack;
   readonly #ports: PreviewPorts;
   readonly #options: CheckOutOptions;
   readonly #tip: string;
@@ -71,7 +74,7 @@ export class PreviewPlanner {
   #before: Rendered | undefined;
   #tipInputs: string | undefined;
 
-  constructor(stack: Reconciler, ports: PreviewPorts, source: SourcePort) {
+  constructor(stack: PreviewedStack, ports: PreviewPorts, source: SourcePort) {
     const { setup } = stack;
     const { digest } = setup.ports;
     const { variables = { ok: true, value: undefined }, capabilities } =

@@ -11,7 +11,7 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { mergeSource } from "./merged-source.ts";
-import { PreviewPlanner, type PreviewPorts } from "./planner.ts";
+import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planner.ts";
 
 /** The shortest time between two listings of the pull requests. */
 const INTERVAL_MS = 1_000;
@@ -21,6 +21,8 @@ const RETRY_MS_MAX = 3_600_000;
 /** How long a preview gives way to a running pass. */
 const YIELD_MS_MAX = 10_000;
 const POLL_MS = 50;
+
+type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinished" | "isIdle">;
 
 /** What was last done for a pull request. */
 interface Handled {
@@ -33,7 +35,7 @@ interface Handled {
 
 /** Keeps one comment and one commit status up to date on each pull request that affects a stack. It runs beside the passes. */
 export class PreviewPublisher {
-  readonly #stack: Reconciler;
+  readonly #stack: Stack;
   readonly #ports: PreviewPorts;
   readonly #source: SourcePort;
   readonly #trigger = new Trigger();
@@ -43,7 +45,7 @@ export class PreviewPublisher {
   #noted = "";
   #isRequested = false;
 
-  constructor(stack: Reconciler, ports: PreviewPorts) {
+  constructor(stack: Stack, ports: PreviewPorts) {
     const { clusterName, config } = stack.setup;
     this.#stack = stack;
     this.#ports = ports;

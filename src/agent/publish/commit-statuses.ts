@@ -17,6 +17,8 @@ const UPDATES_MAX = 100;
 /** Commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
+type Context = Pick<PublishContext, "setup" | "currentStatus" | "elector" | "errors">;
+
 interface TrackedCommit {
   readonly commit: string;
   /** What the forge shows. */
@@ -36,13 +38,13 @@ interface Update {
 
 /** Posts the progress of a stack's commits to the forge. */
 export class CommitStatusPublisher {
-  readonly #context: PublishContext;
+  readonly #context: Context;
   readonly #timer: Timer;
   readonly #commits = new LRUCache<string, TrackedCommit>({ max: COMMITS_MAX });
   #delivery: Promise<void> | undefined;
   #rateLimitedUntilMs = 0;
 
-  constructor(context: PublishContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#timer = new Timer(context.setup.ports.clock);
   }
@@ -102,7 +104,7 @@ export class CommitStatusPublisher {
   }
 
   #findUpdates(forge: ForgePort): readonly Update[] {
-    const { status } = this.#context;
+    const status = this.#context.currentStatus();
     const current = describeCommits(status, forge.limits.description);
     for (const { commit } of current) this.#track(commit);
     const superseded: PostedStatus | undefined =

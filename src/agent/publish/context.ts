@@ -6,10 +6,10 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 
-/** What a publisher needs from its stack. Publishers run beside the passes, which never wait for them. */
+/** The parts of a stack from which each publisher picks what it uses. Passes never wait for a publisher. */
 export interface PublishContext {
   readonly setup: StackSetup;
-  readonly status: StackStatus;
+  readonly currentStatus: () => StackStatus;
   readonly source: Pick<SourceTracker, "tip" | "desired" | "inputs" | "privateValues">;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;

@@ -22,9 +22,11 @@ const RACE_RETRY_MS = 1_000;
 /** Lost races in a row that are not reported as an error. */
 const LOST_RACES_MAX = 5;
 
+type Context = Omit<PublishContext, "currentStatus">;
+
 /** Keeps the stack's drift pull request up to date, one update at a time. While the forge is down, the changes wait. */
 export class PullRequestPublisher {
-  readonly #context: PublishContext;
+  readonly #context: Context;
   readonly #timer: Timer;
   readonly #proposal: Proposal = {
     book: [],
@@ -44,7 +46,7 @@ export class PullRequestPublisher {
   #retryAtMs = 0;
   #timerAtMs = Infinity;
 
-  constructor(context: PublishContext, reports: Pick<ReportPublisher, "files">) {
+  constructor(context: Context, reports: Pick<ReportPublisher, "files">) {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);

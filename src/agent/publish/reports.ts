@@ -28,9 +28,11 @@ const EMPTY_GRAPH: Graph = {
   lints: [],
 };
 
+type Context = Omit<PublishContext, "state">;
+
 /** Commits drift reports to the report branch, one at a time. While Git is down, entries wait in a queue. */
 export class ReportPublisher {
-  readonly #context: PublishContext;
+  readonly #context: Context;
   readonly #timer: Timer;
   readonly #place: Parameters<typeof reportPaths>[0];
   readonly #hideBlockers = memoize(hideBlockers);
@@ -48,7 +50,7 @@ export class ReportPublisher {
   #lastCommitAtMs: number | undefined;
   #retryAtMs = 0;
 
-  constructor(context: PublishContext) {
+  constructor(context: Context) {
     const { clusterName, config, ports } = context.setup;
     this.#context = context;
     this.#timer = new Timer(ports.clock);
@@ -207,7 +209,8 @@ export class ReportPublisher {
   }
 
   #decide(drifts?: readonly DriftStatus[]): ReportDecision {
-    const { elector, setup, source, status } = this.#context;
+    const { elector, setup, source } = this.#context;
+    const status = this.#context.currentStatus();
     return planReport({
       place: this.#place,
       previous: this.#branch?.report,

@@ -81,8 +81,6 @@ export class Reconciler {
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
   readonly siblings: Siblings;
-  readonly otherStacks: OtherStacks;
-  readonly dependencies: StackDependencies;
   readonly promoter: Promoter;
   readonly planning: PlannerState;
   readonly executor: Executor;
@@ -92,8 +90,9 @@ export class Reconciler {
   readonly recorder: Recorder;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
-  /** The leadership term for which the stored state has been restored. */
+  readonly #dependencies: StackDependencies;
   readonly #unwatchedSecrets: UnwatchedSecrets;
+  /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
   #passEndedAtMs: number | undefined;
   #isInPass = false;
@@ -134,12 +133,17 @@ export class Reconciler {
         queue.requestPass();
       },
     });
-    this.otherStacks = new OtherStacks(setup, registry, planAlone);
-    this.dependencies = new StackDependencies(this, registry);
-    this.promoter = new Promoter(this);
+    const { elector, errors } = this;
+    const currentStatus = (): StackStatus => this.#status.current;
+    const otherStacks = new OtherStacks(setup, registry, planAlone);
+    const dependencies = new StackDependencies(
+      { setup, currentStatus, otherStacks, requests },
+      registry,
+    );
+    this.#dependencies = dependencies;
     this.planning = new PlannerState(setup, {
-      dependencies: this.dependencies,
       cache,
+      dependencies,
       queue,
       requests,
       siblings,
@@ -148,12 +152,34 @@ export class Reconciler {
       planner: overrides.planner ?? new Planner(),
     });
     this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
-    this.executor = new Executor(setup, this);
-    this.reports = new ReportPublisher(this);
-    this.pullRequests = new PullRequestPublisher(this, this.reports);
-    this.commitStatuses = new CommitStatusPublisher(this);
-    this.recorder = new Recorder(this);
-    this.#status = new StatusTracker(this, overrides.summarizer);
+    this.executor = new Executor(setup, { cache, requests, source, state });
+
+    this.promoter = new Promoter({ setup, currentStatus, elector, otherStacks, queue });
+    this.reports = new ReportPublisher({ setup, currentStatus, elector, errors, queue, source });
+    this.pullRequests = new PullRequestPublisher(
+      { setup, elector, errors, queue, source, state },
+      this.reports,
+    );
+    this.commitStatuses = new CommitStatusPublisher({ setup, currentStatus, elector, errors });
+    const { commitStatuses, executor, planning, promoter, pullRequests, reports } = this;
+    this.recorder = new Recorder({
+      setup,
+      cache,
+      commitStatuses,
+      currentStatus,
+      elector,
+      executor,
+      planning,
+      pullRequests,
+      queue,
+      reports,
+      requests,
+      state,
+    });
+    this.#status = new StatusTracker(
+      { setup, cache, errors, planning, promoter, pullRequests, source, state },
+      overrides.summarizer,
+    );
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }
@@ -169,7 +195,7 @@ export class Reconciler {
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
-    if (this.dependencies.isWaiting) return false;
+    if (this.#dependencies.isWaiting) return false;
     if (this.planning.memory.isRetrying) return false;
     return (
       source.tip !== "" &&
@@ -298,7 +324,7 @@ export class Reconciler {
       ports.offers?.forge,
       ports.offers?.branch,
       this.siblings,
-      this.dependencies,
+      this.#dependencies,
       ports.promotion,
     ];
     await Promise.all(open.map(async (each) => each?.close()));
@@ -357,7 +383,7 @@ export class Reconciler {
       drifts: plan.active.flatMap(({ drifts }) => drifts),
       requeues: execution.isMoving || plan.active.some(({ isUnsettled }) => isUnsettled),
       requeueAtMs: this.#nextTime(plan.lookAgainAtMs, planned.look.nowMs),
-      waits: findWaits(plan, planned.look, this.dependencies.awaited),
+      waits: findWaits(plan, planned.look, this.#dependencies.awaited),
     };
   }
 
@@ -406,7 +432,7 @@ export class Reconciler {
       // A retry that became due during the pass has not been made.
       ...[...this.planning.memory.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
-    const first = [plannedMs, retryAtMs, this.dependencies.retryAtMs, ...future].reduce<number>(
+    const first = [plannedMs, retryAtMs, this.#dependencies.retryAtMs, ...future].reduce<number>(
       (earliest, atMs) => Math.min(earliest, atMs ?? Infinity),
       Infinity,
     );

@@ -26,7 +26,7 @@ const SLOW_KIND_RETRY_MS = 600_000;
 /** Contested paths that get a gauge of their own. */
 const CONTESTED_MAX = 20;
 
-interface Parts extends PublishContext {
+interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasEarlierMembers">;
   readonly planning: Pick<PlannerState, "memory" | "receipts">;
@@ -58,8 +58,8 @@ export class Recorder {
 
   /** @param pass `undefined` if no revision is active. */
   async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
-    const { cache, commitStatuses, pullRequests, reports, requests, setup, state, status } =
-      this.#parts;
+    const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#parts;
+    const status = this.#parts.currentStatus();
     this.#count(pass?.drift ?? []);
     // Even after losing the Lease, the report has to say what this pass reverted.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.standing]);
@@ -100,8 +100,8 @@ export class Recorder {
       queue,
       setup,
       state,
-      status,
     } = this.#parts;
+    const status = this.#parts.currentStatus();
     const { clock } = setup.ports;
     const { content, live } = await state.read();
     const revision = pass?.plan.revision ?? content.revision;
@@ -132,7 +132,8 @@ export class Recorder {
   }
 
   #texts(): Pick<StackParent, "status" | "receipts" | "offers" | "queue"> {
-    const { pullRequests, reports, status } = this.#parts;
+    const { pullRequests, reports } = this.#parts;
+    const status = this.#parts.currentStatus();
     if (this.#rendered?.status !== status) {
       this.#rendered = { status, text: renderStatusText(status) };
     }
@@ -174,13 +175,14 @@ export class Recorder {
   #notify(pass: RecordedPass | undefined): void {
     const { receivers = [] } = this.#parts.setup.ports;
     if (receivers.length === 0) return;
-    for (const notification of this.#changes.next(this.#parts.status, pass?.drift ?? [])) {
+    for (const notification of this.#changes.next(this.#parts.currentStatus(), pass?.drift ?? [])) {
       for (const receiver of receivers) receiver.send(notification);
     }
   }
 
   #count(drift: readonly DriftStatus[]): void {
-    const { setup, status } = this.#parts;
+    const { setup } = this.#parts;
+    const status = this.#parts.currentStatus();
     const { metrics } = setup.ports;
     const stack = setup.config.name;
     for (const each of drift) metrics.driftFound({ stack, class: each.class, action: each.action });

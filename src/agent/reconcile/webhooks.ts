@@ -20,7 +20,7 @@ export class WebhookRouter {
 
   /** @returns a function that removes the stack. */
   add(
-    { pullRequests, setup, source }: Reconciler,
+    { pullRequests, setup, source }: Pick<Reconciler, "pullRequests" | "setup" | "source">,
     refreshPreviews: () => void = () => undefined,
   ): () => void {
     const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;

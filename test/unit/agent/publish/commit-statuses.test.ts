@@ -10,7 +10,8 @@ const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", ex
 function open() {
   const { stack, forge, clock } = openFakeStack({ config: OFFERING });
   const { setup, elector, errors } = stack;
-  const context = { setup, elector, errors, status: stack.status };
+  let current = stack.status;
+  const context = { setup, elector, errors, currentStatus: () => current };
   let publisher = new CommitStatusPublisher(context);
   return {
     forge,
@@ -23,7 +24,7 @@ function open() {
     /** Publishes a status, then lets 61 seconds pass. */
     show: async (revision: string, phase: string, more = {}) => {
       const objects = [objectStatus("Deployment.apps/shop/web", { phase })];
-      context.status = stackStatus({
+      current = stackStatus({
         revision,
         tip: revision,
         objects,
