@@ -14,6 +14,7 @@ import {
 } from "../../core/object/object-id.ts";
 import type { Look, StackRules } from "../../core/plan/model/look.ts";
 import type { ClusterPort, FollowingState, Selection } from "../../ports/cluster-port.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   type KindAtVersion,
   kindKeyOf,
@@ -26,7 +27,7 @@ import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
 
 /** Backoff for looking up a kind that is not served: an aggregated API server may stay down. */
-const BACKOFF_MS = { first: 1_000, max: 60_000 } as const;
+const BACKOFF: Backoff = { firstMs: 1_000, maxMs: 60_000 };
 
 /** The groups of CRDs and APIServices. */
 const API_GROUPS: ReadonlySet<string> = new Set(["apiextensions.k8s.io", "apiregistration.k8s.io"]);
@@ -40,7 +41,7 @@ export class MemberKinds {
   readonly #ports: StackPorts;
   readonly #state: State;
   readonly #watches: Watches;
-  readonly #backoff = new Map<string, { readonly untilMs: number; readonly waitMs: number }>();
+  readonly #backoff = new Map<string, { readonly untilMs: number; readonly count: number }>();
   /** The versions of the CRD and APIService watches. A change ends all backoffs. */
   #apiVersions = "";
   #inGit: readonly string[] = [];
@@ -99,9 +100,9 @@ export class MemberKinds {
         this.#gone.add(kind);
         continue;
       }
-      const before = this.#backoff.get(kind)?.waitMs;
-      const waitMs = before === undefined ? BACKOFF_MS.first : Math.min(2 * before, BACKOFF_MS.max);
-      this.#backoff.set(kind, { untilMs: this.#ports.clock.now() + waitMs, waitMs });
+      const count = (this.#backoff.get(kind)?.count ?? 0) + 1;
+      const untilMs = nextAttemptAtMs(BACKOFF, { atMs: this.#ports.clock.now(), count });
+      this.#backoff.set(kind, { untilMs, count });
     }
   }
 

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
+import { AgentError, SourceError } from "../../core/base/errors.ts";
 import { maskCredentials } from "../../core/base/masking.ts";
 import { formatTime } from "../../core/base/time.ts";
 import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
@@ -15,13 +15,14 @@ import { rolloutOf } from "../../core/stacks/rollout.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { PublishContext } from "../publish/context.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { OtherStacks } from "./other-stacks.ts";
 
 const CHECK_MS = 1_000;
 /** Reading other stacks may take requests. */
 const CHECK_OTHERS_MS = 5_000;
-const RETRY_MS = 60_000;
+const BACKOFF: Backoff = { firstMs: 60_000 };
 /** After this long without a known state, the healthy time starts again. */
 const UNKNOWN_MS_MAX = 30_000;
 
@@ -116,8 +117,7 @@ export class Promoter {
       });
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
-      const askedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
-      this.#retryAtMs = Math.max(clock.now() + RETRY_MS, askedMs ?? 0);
+      this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
       return { state: "failed", reason: maskCredentials(error.message) };
     }
   }

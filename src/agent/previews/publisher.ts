@@ -8,6 +8,7 @@ import type { ForgeComment, OpenPullRequest } from "../../ports/preview-forge.ts
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { mergeSource } from "./merged-source.ts";
@@ -15,9 +16,8 @@ import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planne
 
 /** The shortest time between two listings of the pull requests. */
 const INTERVAL_MS = 1_000;
-/** The first wait after an error. For one pull request it doubles up to `RETRY_MS_MAX`. */
-const RETRY_MS = 60_000;
-const RETRY_MS_MAX = 3_600_000;
+/** Only the delay for a single pull request doubles. A failed round is always repeated after the first delay. */
+const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** How long a preview gives way to a running pass. */
 const YIELD_MS_MAX = 10_000;
 const POLL_MS = 50;
@@ -30,7 +30,7 @@ interface Handled {
   /** The state of the stack and the merge base at that time. */
   readonly against: string;
   readonly fingerprint?: string | undefined;
-  readonly retry?: { readonly atMs: number; readonly waitMs: number };
+  readonly retry?: { readonly atMs: number; readonly failures: number };
 }
 
 /** Keeps one comment and one commit status up to date on each pull request that affects a stack. It runs beside the passes. */
@@ -92,10 +92,7 @@ export class PreviewPublisher {
           await this.publish(signal);
         } catch (error) {
           this.#warn("cannot preview pull requests", error);
-          nextAtMs = Math.max(
-            clock.now() + RETRY_MS,
-            error instanceof ForgeError ? (error.retryAtMs ?? 0) : 0,
-          );
+          nextAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
           this.refresh();
         }
         await pause(clock, Math.max(0, nextAtMs - clock.now()), signal);
@@ -186,15 +183,13 @@ export class PreviewPublisher {
       this.#warn(`cannot preview pull request ${pull.number}`, error);
       return undefined;
     });
-    const waitMs = Math.min(
-      2 * (this.#handled.get(pull.number)?.retry?.waitMs ?? RETRY_MS / 2),
-      RETRY_MS_MAX,
-    );
+    const failures = (this.#handled.get(pull.number)?.retry?.failures ?? 0) + 1;
+    const nowMs = this.#stack.setup.ports.clock.now();
     this.#handled.set(pull.number, {
       head: pull.headCommit,
       against: `${round.tip} ${round.state} ${pull.mergeBase}`,
       ...(fingerprint === undefined
-        ? { retry: { atMs: this.#stack.setup.ports.clock.now() + waitMs, waitMs } }
+        ? { retry: { atMs: nextAttemptAtMs(BACKOFF, { atMs: nowMs, count: failures }), failures } }
         : { fingerprint }),
     });
   }

@@ -3,13 +3,14 @@ import { ForgeError } from "../../core/base/errors.ts";
 import { shortCommit } from "../../core/base/text.ts";
 import { describeCommits } from "../../core/messages/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
 /** A rollout's description changes with each pod, so updates are at least this far apart. */
 const UPDATE_MS = 10_000;
 
-const RETRY_MS = 60_000;
+const BACKOFF: Backoff = { firstMs: 60_000 };
 
 /** GitHub accepts 1,000 statuses per commit and context. Progress stops here, to leave room for the outcome. */
 const UPDATES_MAX = 100;
@@ -149,7 +150,7 @@ export class CommitStatusPublisher {
       });
       const isGone = state === "superseded" && error.code === "not-found";
       if (error.httpStatus === 422 || isGone) tracked.rejected.add(state);
-      else tracked.retryAtMs = ports.clock.now() + RETRY_MS;
+      else tracked.retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), error });
       this.#rateLimitedUntilMs = error.retryAtMs ?? 0;
     }
   }

@@ -13,6 +13,7 @@ import { reportPaths } from "../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { OfferChange, RebuiltOffer } from "../../ports/offer-branch-port.ts";
 import type { OfferPorts } from "../../ports/offer-ports.ts";
+import { nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   checkLeader,
   offerBaseOf,
@@ -280,6 +281,9 @@ const DOUBLINGS_MAX = 6;
 export function paceOffer({ proposal, setup }: ProposalContext, sinceMs: number): void {
   const { ownCloses } = proposal.notes;
   const isOpen = proposal.pullRequest !== undefined;
-  const doublings = isOpen ? 0 : Math.min(Math.max(ownCloses - 1, 0), DOUBLINGS_MAX);
-  proposal.dueAtMs = sinceMs + setup.config.reports.everyMs * 2 ** doublings;
+  const { everyMs } = setup.config.reports;
+  proposal.dueAtMs = nextAttemptAtMs(
+    { firstMs: everyMs, maxMs: everyMs * 2 ** DOUBLINGS_MAX },
+    { atMs: sinceMs, count: isOpen ? 1 : Math.max(ownCloses, 1) },
+  );
 }

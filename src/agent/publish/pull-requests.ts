@@ -1,5 +1,5 @@
 import type { UnadoptedReason } from "../../core/adopt/adoption.ts";
-import { AgentError, ForgeError, SourceError } from "../../core/base/errors.ts";
+import { AgentError, SourceError } from "../../core/base/errors.ts";
 import {
   NO_NOTES,
   type OfferedDrift,
@@ -8,13 +8,14 @@ import {
 } from "../../core/offer/offer.ts";
 import { readOffers, renderOffers } from "../../core/offer/storage.ts";
 import { noteOffers, type OfferLook } from "../../core/offer/tracking.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 import { isTold, type Proposal, type ProposalContext } from "./edits.ts";
 import { labelOffer, makeOffer, paceOffer } from "./proposal.ts";
 import type { ReportPublisher } from "./reports.ts";
 
-const RETRY_MS = 30_000;
+const BACKOFF: Backoff = { firstMs: 30_000 };
 
 /** After a branch moved during an update. */
 const RACE_RETRY_MS = 1_000;
@@ -126,7 +127,7 @@ export class PullRequestPublisher {
 
   #start(): void {
     if (this.#delivery !== undefined) return;
-    if (!this.#context.elector.isLeader) return this.#retry(RETRY_MS);
+    if (!this.#context.elector.isLeader) return this.#retry(BACKOFF.firstMs);
     const dueInMs =
       Math.max(this.#needsRead ? 0 : this.#proposal.dueAtMs, this.#retryAtMs) - this.#now();
     if (dueInMs > 0) return this.#schedule(dueInMs);
@@ -187,8 +188,7 @@ export class PullRequestPublisher {
     ) {
       queue.requestPass();
     }
-    const requestedMs = error instanceof ForgeError ? error.retryAtMs : undefined;
-    this.#retryAtMs = Math.max(this.#now() + RETRY_MS, requestedMs ?? 0);
+    this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), error });
     this.#retry(this.#retryAtMs - this.#now());
   }
 

@@ -11,10 +11,11 @@ import { parseReport, renderReportJson } from "../../core/report/json-report.ts"
 import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import { EMPTY_QUEUE, forgetCommitted, readQueue, renderQueue } from "../../core/report/queue.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublishContext } from "./context.ts";
 
-const RETRY_MS = 30_000;
+const BACKOFF: Backoff = { firstMs: 30_000 };
 
 /** The lists of a report that hold values. */
 const LISTS = ["entries", "ignored"] as const;
@@ -145,8 +146,8 @@ export class ReportPublisher {
         queue.requestPass();
       }
       this.#branch = undefined;
-      this.#retryAtMs = setup.ports.clock.now() + RETRY_MS;
-      this.#schedule(RETRY_MS);
+      this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: setup.ports.clock.now() });
+      this.#schedule(BACKOFF.firstMs);
     }
   }
 
@@ -239,7 +240,7 @@ export class ReportPublisher {
       this.#retryAtMs = 0;
       // Another leader takes the queue from the state ConfigMap.
       if (this.#context.elector.isLeader) this.#start();
-      else this.#schedule(RETRY_MS);
+      else this.#schedule(BACKOFF.firstMs);
     });
   }
 }

@@ -4,6 +4,7 @@ import type { Variables } from "../../core/inputs/variables/substitution.ts";
 import type { LeftOut, ParsedFile } from "../../core/manifest/manifest.ts";
 import { RenderError } from "../../core/render/error.ts";
 import type { RenderedFile } from "../../core/render/rendered-file.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
@@ -22,7 +23,7 @@ export interface SourceCache {
     readonly hasSkipMarker: boolean;
   }>;
   readonly builder: DesiredStateBuilder;
-  readonly backoff: Backoff;
+  readonly backoff: FailureCache;
   /** What files that no renderer reads were found to be, by path and blob id. */
   readonly unread: LRUCache<string, readonly LeftOut[]>;
 }
@@ -31,7 +32,7 @@ export function openSourceCache(): SourceCache {
   return {
     renders: new RenderCache(),
     parsed: new WeakMap(),
-    backoff: new Backoff(),
+    backoff: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     builder: new DesiredStateBuilder(),
     // `max` would allocate room for all entries in advance, for every stack.
@@ -101,18 +102,17 @@ function totalSize(versions: readonly Version<unknown>[]): number {
   return versions.reduce((sum, { size }) => sum + size, PATH_OVERHEAD);
 }
 
-const FIRST_DELAY_MS = 5_000;
-const DELAY_MS_MAX = 300_000;
+const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
 const FAILURES_MAX = 1_000;
 
 interface Failure {
   readonly error: Error;
-  readonly delayMs: number;
+  readonly count: number;
   readonly retryAtMs: number;
 }
 
 /** Repeats a recent error without repeating the work, so that passes do not hammer a registry or wait for a hung program. */
-class Backoff {
+class FailureCache {
   readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
 
   async attempt<Result>(
@@ -128,9 +128,9 @@ class Backoff {
       return result;
     } catch (error) {
       if (error instanceof RenderError || error instanceof SourceError) {
-        const delayMs =
-          last === undefined ? FIRST_DELAY_MS : Math.min(last.delayMs * 2, DELAY_MS_MAX);
-        this.#failures.set(key, { error, delayMs, retryAtMs: now() + delayMs });
+        const count = (last?.count ?? 0) + 1;
+        const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: now(), count });
+        this.#failures.set(key, { error, count, retryAtMs });
       }
       throw error;
     }

@@ -1,0 +1,25 @@
+import { ForgeError } from "../../core/base/errors.ts";
+
+/** A delay that doubles with each failure in a row. */
+export interface Backoff {
+  readonly firstMs: number;
+  /** Without it, the delay stays at `firstMs`. */
+  readonly maxMs?: number;
+}
+
+interface Failure {
+  readonly atMs: number;
+  /** Failures in a row, including this one. The default is 1. */
+  readonly count?: number;
+  readonly error?: unknown;
+}
+
+/** When to try again: after the backoff, but never before a rate-limited forge allows it. */
+export function nextAttemptAtMs(
+  { firstMs, maxMs = firstMs }: Backoff,
+  { atMs, count = 1, error }: Failure,
+): number {
+  const delayMs = Math.min(firstMs * 2 ** (count - 1), maxMs);
+  const allowedAtMs = error instanceof ForgeError ? error.retryAtMs : undefined;
+  return Math.max(atMs + delayMs, allowedAtMs ?? 0);
+}
