@@ -78,7 +78,7 @@ async function blameLive(
 }
 
 /** A value that is not from Git may be pasted from any Secret that the agent would watch. */
-async function readSecrets({ cache, siblings, source: { active } }: Reconciler): Promise<void> {
+async function readSecrets({ cache, otherStacks, source: { active } }: Reconciler): Promise<void> {
   try {
     if (active !== undefined) {
       const { desired, unknownKinds } = active;
@@ -88,7 +88,7 @@ async function readSecrets({ cache, siblings, source: { active } }: Reconciler):
     // A user who may read only this object still gets an answer.
     if (!(error instanceof ClusterError)) throw error;
   }
-  await siblings.readSecrets();
+  await otherStacks.readSecrets();
 }
 
 /** What the object is judged by: the commit that it was last applied at, as drift is; and what is given up of it. */

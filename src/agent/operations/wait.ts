@@ -2,9 +2,9 @@ import { AgentError } from "../../core/base/errors.ts";
 import type { StackStatus } from "../../core/documents/status-document.ts";
 import { isOff } from "../../core/documents/status-predicates.ts";
 import { rolloutOf } from "../../core/stacks/rollout.ts";
-import { readStoredStatus } from "../order/other-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
+import { readStoredStatus } from "../state/stored-status.ts";
 
 const POLL_MS = 1_000;
 

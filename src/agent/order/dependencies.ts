@@ -7,17 +7,12 @@ import type { Desired, StackWait } from "../../core/plan/model/look.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import { withDependencies } from "../../core/stacks/related.ts";
 import { checkDependency, waitForStack } from "../../core/stacks/rollout.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
-import type { StackRegistry } from "../siblings/registry.ts";
-import type { OtherStacks } from "./other-stacks.ts";
+import type { OtherStacks } from "../siblings/other-stacks.ts";
 
 /** How long an answer lasts, and so how often a held stack reads its dependencies. */
 const ANSWER_MS = 2_000;
-
-/** How long a dependency's tip is reused while neither stack moves to another commit. */
-const TIP_MS = 60_000;
 
 /**
  * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
@@ -28,7 +23,7 @@ const NEW_KIND_MS = 15_000;
 interface Parts {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
-  readonly otherStacks: OtherStacks;
+  readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "localProgress">;
   readonly currentStatus: () => StackStatus;
 }
 
@@ -36,19 +31,13 @@ interface Answer {
   readonly revision: string;
   readonly waits: readonly StackWait[];
   readonly untilMs: number;
-  readonly localState: string;
+  readonly localProgress: string;
 }
 
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
   readonly #parts: Parts;
-  readonly #registry: StackRegistry;
   readonly #stacks: readonly StackConfig[];
-  readonly #sources = new Map<string, SourcePort>();
-  readonly #tips = new Map<
-    string,
-    { readonly tip: string; readonly key: string; readonly untilMs: number }
-  >();
   #answer: Answer | undefined;
   #isReading = false;
   /** What the current pass was told, if it asked. */
@@ -56,9 +45,8 @@ export class StackDependencies {
   #opened: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
 
-  constructor(parts: Parts, registry: StackRegistry) {
+  constructor(parts: Parts) {
     this.#parts = parts;
-    this.#registry = registry;
     // Indirect ones count too: a stack in between has rolled out at once if a commit does not change it.
     this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
   }
@@ -93,7 +81,7 @@ export class StackDependencies {
     const isValid =
       answer?.revision === revision &&
       this.#passAtMs < answer.untilMs &&
-      answer.localState === this.#localState();
+      answer.localProgress === this.#parts.otherStacks.localProgress(this.#stacks);
     this.#waits = isValid ? answer.waits : [];
     return isValid ? answer.waits : "unread";
   }
@@ -116,13 +104,9 @@ export class StackDependencies {
     return this.#waits;
   }
 
-  async close(): Promise<void> {
-    await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
-  }
-
   async #read(desired: Desired, isOnlyPass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
-    const localState = this.#localState();
+    const localProgress = this.#parts.otherStacks.localProgress(this.#stacks);
     this.#isReading = true;
     const found = await Promise.all(
       this.#stacks.map(async (each) => this.#check(each, desired, isOnlyPass)),
@@ -133,7 +117,7 @@ export class StackDependencies {
     const atMs = this.#parts.setup.ports.clock.now();
     if (waits.length > 0) this.#opened = undefined;
     else if (this.#opened?.revision !== revision) this.#opened = { revision, atMs };
-    this.#answer = { revision, waits, localState, untilMs: atMs + ANSWER_MS };
+    this.#answer = { revision, waits, localProgress, untilMs: atMs + ANSWER_MS };
     return waits;
   }
 
@@ -146,8 +130,8 @@ export class StackDependencies {
     try {
       const seen = isOnlyPass
         ? { status: await otherStacks.plan(stack), isAttended: true }
-        : await otherStacks.read(stack);
-      const tip = await this.#findTip(stack, `${desired.revision} ${seen.status.tip}`);
+        : await otherStacks.readStatus(stack);
+      const tip = await otherStacks.findTip(stack, `${desired.revision} ${seen.status.tip}`);
       return checkDependency(
         { ...seen, tip, isVisible: maySee(setup.config, stack) },
         desired.graph,
@@ -160,28 +144,5 @@ export class StackDependencies {
         `its state or repository cannot be read (${error.code})`,
       );
     }
-  }
-
-  /** One commit may change both stacks, and the other's leader may not have fetched it yet. So its own word is not enough. */
-  async #findTip(stack: StackConfig, key: string): Promise<string> {
-    const { setup } = this.#parts;
-    const nowMs = setup.ports.clock.now();
-    const known = this.#tips.get(stack.name);
-    if (known?.key === key && nowMs < known.untilMs) return known.tip;
-    const source = this.#sources.get(stack.name) ?? setup.openSibling(stack);
-    this.#sources.set(stack.name, source);
-    const tip = await source.findTip();
-    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_MS });
-    const local = this.#registry.get(stack.name)?.source;
-    if (local?.tip !== tip) local?.fetches.fire();
-    return tip;
-  }
-
-  /** Changes when a dependency in this process starts or ends a rollout. */
-  #localState(): string {
-    return this.#stacks
-      .map(({ name }) => this.#registry.get(name)?.status)
-      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout}`)
-      .join();
   }
 }

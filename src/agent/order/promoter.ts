@@ -17,7 +17,7 @@ import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { PublishContext } from "../publish/context.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
-import type { OtherStacks } from "./other-stacks.ts";
+import type { OtherStacks } from "../siblings/other-stacks.ts";
 
 const CHECK_MS = 1_000;
 /** Reading other stacks may take requests. */
@@ -27,7 +27,7 @@ const BACKOFF: Backoff = { firstMs: 60_000 };
 const UNKNOWN_MS_MAX = 30_000;
 
 interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
-  readonly otherStacks: Pick<OtherStacks, "read">;
+  readonly otherStacks: Pick<OtherStacks, "readStatus">;
 }
 
 type Outcome = Omit<PromotionStatus, "branch" | "commit">;
@@ -128,7 +128,7 @@ export class Promoter {
     const { otherStacks, setup } = this.#parts;
     const others = await Promise.all(
       this.#others.map(async (stack) => {
-        const { status } = await otherStacks.read(stack);
+        const { status } = await otherStacks.readStatus(stack);
         return { status, wanted: haveSameCommits(stack, setup.config) ? commit : status.revision };
       }),
     );

@@ -18,7 +18,7 @@ import type { StackDependencies } from "../order/dependencies.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { Siblings } from "../siblings/siblings.ts";
+import type { OtherStacks } from "../siblings/other-stacks.ts";
 import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { QueryAnswer } from "./cluster-queries.ts";
@@ -41,7 +41,7 @@ const NO_CONTENT = {};
 interface Parts extends QueryParts {
   readonly source: SourceTracker;
   readonly state: StateStore;
-  readonly siblings: Siblings;
+  readonly otherStacks: Pick<OtherStacks, "describe" | "invalidate" | "refresh">;
   readonly dependencies: StackDependencies;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
@@ -112,7 +112,7 @@ export class PlannerState {
 
   /** @throws {ClusterError} */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
-    const { cache, siblings } = this.#parts;
+    const { cache, otherStacks } = this.#parts;
     const { index, ...first } = await this.#observe(active, options);
     let look: Look = first;
     let plan = await this.#planOnce(look);
@@ -136,7 +136,7 @@ export class PlannerState {
           look = { ...look, external: new Map([...look.external, ...external]) };
         }
         if (answers.some(({ ask }) => ask === "siblings")) {
-          look = { ...look, siblings: siblings.describe(cache.orphans) };
+          look = { ...look, siblings: otherStacks.describe(cache.orphans) };
         }
         plan = await this.#planOnce(look);
       }
@@ -187,7 +187,7 @@ export class PlannerState {
     active: ActiveRevision,
     options: PlanOptions,
   ): Promise<Look & Pick<PlannedPass, "index">> {
-    const { cache, requests, siblings, state } = this.#parts;
+    const { cache, otherStacks, requests, state } = this.#parts;
     const { ports, rules } = this.#setup;
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
@@ -202,7 +202,7 @@ export class PlannerState {
     if (desired.revision !== this.#revision) {
       this.#revision = desired.revision;
       this.#snapshot.forgetSiblings();
-      siblings.invalidate();
+      otherStacks.invalidate();
     }
     const { content, live } = await state.read();
     const { changed, ...cluster } = observed;
@@ -228,7 +228,7 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
       isOnlyLook: options.isOnlyLook,
       isSuspended: state.suspension !== undefined,
-      siblings: siblings.describe(cache.orphans),
+      siblings: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.begin(desired),
       confirmedPrune: active.confirmsPrune
         ? desired.revision

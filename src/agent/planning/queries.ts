@@ -6,7 +6,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON, type SlowRequests } from "../runtime/slow-requests.ts";
-import type { Siblings } from "../siblings/siblings.ts";
+import type { OtherStacks } from "../siblings/other-stacks.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import {
@@ -29,7 +29,7 @@ const GIT_WAIT_MS = 10_000;
 export interface QueryParts {
   readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlier">;
   readonly state: Pick<StateStore, "memberSets" | "current">;
-  readonly siblings: Pick<Siblings, "refresh">;
+  readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
 }
@@ -173,12 +173,12 @@ export class Queries {
     queries: readonly Query<"siblings">[],
     slow: ObjectKey[],
   ): Promise<readonly QueryAnswer[]> {
-    const { siblings, source } = this.#parts;
+    const { otherStacks, source } = this.#parts;
     const revision = source.desired?.revision;
     return this.#askTogether(queries, slow, {
       waitMs: GIT_WAIT_MS,
       send: async () => {
-        await siblings.refresh();
+        await otherStacks.refresh();
         return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
       },
       // A later commit may have moved the objects.

@@ -13,7 +13,6 @@ import { ClusterCache } from "../cache/cluster-cache.ts";
 import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import { LeaderElector } from "../leader/elector.ts";
 import { StackDependencies } from "../order/dependencies.ts";
-import { OtherStacks } from "../order/other-stacks.ts";
 import { Promoter } from "../order/promoter.ts";
 import { type PlannedPass, PlannerState } from "../planning/planner-state.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
@@ -24,8 +23,8 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { SlowRequests } from "../runtime/slow-requests.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
+import { OtherStacks } from "../siblings/other-stacks.ts";
 import { StackRegistry, type Waits } from "../siblings/registry.ts";
-import { Siblings } from "../siblings/siblings.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
 import { StateStore } from "../state/store.ts";
@@ -80,7 +79,7 @@ export class Reconciler {
   readonly state: StateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
-  readonly siblings: Siblings;
+  readonly otherStacks: OtherStacks;
   readonly promoter: Promoter;
   readonly planning: PlannerState;
   readonly executor: Executor;
@@ -115,8 +114,8 @@ export class Reconciler {
       readManifests: overrides.readManifests ?? readManifests,
     });
     this.cache = new ClusterCache(setup, this.state, queue);
-    this.siblings = new Siblings(setup, registry);
-    const { cache, requests, siblings, source, state } = this;
+    this.otherStacks = new OtherStacks(setup, registry, planAlone);
+    const { cache, otherStacks, requests, source, state } = this;
     this.elector = new LeaderElector({
       stack: setup.config.name,
       clock,
@@ -135,18 +134,14 @@ export class Reconciler {
     });
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
-    const otherStacks = new OtherStacks(setup, registry, planAlone);
-    const dependencies = new StackDependencies(
-      { setup, currentStatus, otherStacks, requests },
-      registry,
-    );
+    const dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
     this.#dependencies = dependencies;
     this.planning = new PlannerState(setup, {
       cache,
       dependencies,
+      otherStacks,
       queue,
       requests,
-      siblings,
       source,
       state,
       planner: overrides.planner ?? new Planner(),
@@ -323,8 +318,7 @@ export class Reconciler {
       ...(ports.receivers ?? []),
       ports.offers?.forge,
       ports.offers?.branch,
-      this.siblings,
-      this.#dependencies,
+      this.otherStacks,
       ports.promotion,
     ];
     await Promise.all(open.map(async (each) => each?.close()));
@@ -392,7 +386,7 @@ export class Reconciler {
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
-      await this.siblings.readSecrets();
+      await this.otherStacks.readSecrets();
       for (const secret of await this.#unwatchedSecrets.read(plan, look, index)) {
         this.#registry.secrets.known.addSecret(look.rules.name, secret);
       }

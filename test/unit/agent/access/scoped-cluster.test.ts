@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { ScopedCluster } from "../../../../src/agent/access/scoped-cluster.ts";
 import { hasCaughtUp } from "../../../../src/agent/runtime/selections.ts";
+import { OtherStacks } from "../../../../src/agent/siblings/other-stacks.ts";
 import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
-import { Siblings } from "../../../../src/agent/siblings/siblings.ts";
 import { AccessPolicy, mayOverlap, maySee } from "../../../../src/core/access/policy.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { parseKind } from "../../../../src/core/object/object-id.ts";
@@ -105,9 +105,8 @@ test("a tenant learns only the keys of a stack with other rights", async () => {
   registry.add("bank", bank.stack);
   const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
   const seen = configOf("", "serviceAccount: a").stacks.map((config) => {
-    const [{ keys, manifests, readings }] = new Siblings({ ...setup, config }, registry).describe(
-      new Set(),
-    );
+    const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
+    const [{ keys, manifests, readings }] = others.describe(new Set());
     return [keys?.size, manifests.length, readings?.size];
   });
   expect(seen).toEqual([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
+import { OtherStacks } from "../../../../src/agent/siblings/other-stacks.ts";
 import { StackRegistry } from "../../../../src/agent/siblings/registry.ts";
-import { Siblings } from "../../../../src/agent/siblings/siblings.ts";
 import { ClusterError, SourceError } from "../../../../src/core/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/object/json.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -107,9 +107,11 @@ function keysOfOther(
   };
   const registry = new StackRegistry();
   registry.add("other", other);
-  const siblings = new Siblings({ ...stack.setup, siblings: [sibling] }, registry).describe(
-    new Set([keyFrom(orphan)]),
-  );
+  const siblings = new OtherStacks(
+    { ...stack.setup, siblings: [sibling] },
+    registry,
+    async () => other.status,
+  ).describe(new Set([keyFrom(orphan)]));
   return siblings[0]?.keys;
 }
 

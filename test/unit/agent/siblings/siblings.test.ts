@@ -15,7 +15,7 @@ test("a stack searches only those objects of another stack that may refer to its
   for (const each of [shop, billing]) runFakeStack(each);
   async function referring() {
     await shop.clock.pass(20_000);
-    return [...(shop.stack.siblings.describe(new Set())[0].referring ?? [])];
+    return [...(shop.stack.otherStacks.describe(new Set())[0].referring ?? [])];
   }
   expect(await referring()).toEqual(["ConfigMap/shop/u"]);
 
