@@ -1,6 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { isIP, type LookupFunction } from "node:net";
-import { Agent, type Dispatcher } from "undici";
+import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
 import { parseJson } from "../../core/object/json.ts";
 import {
@@ -10,7 +9,9 @@ import {
   readExternalVersion,
 } from "../../core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuestion } from "../../ports/external-port.ts";
-import { readChunks } from "../http/response.ts";
+import { HttpClient } from "../http/client.ts";
+import type { PinnedAddress } from "../http/connections.ts";
+import type { HttpResponse } from "../http/response.ts";
 import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./addresses.ts";
 import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
 
@@ -105,11 +106,6 @@ const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
   403: "forbidden",
 };
 
-interface PinnedAddress {
-  readonly address: string;
-  readonly family: number;
-}
-
 /** One GET over a connection of its own, to addresses that were checked; no redirects, no proxy. Throws what undici throws. */
 export async function fetchVersion(
   access: TargetAccess,
@@ -118,50 +114,30 @@ export async function fetchVersion(
   signal: AbortSignal,
 ): Promise<ExternalAnswer> {
   const { url, authorization, ca } = access;
-  const dispatcher = new Agent({
-    connections: 1,
-    // Said aloud, so that no setting of the process turns it off.
-    connect: {
-      rejectUnauthorized: true,
-      lookup: pin(addresses),
-      ...(ca === undefined ? {} : { ca }),
-    },
-  });
+  const client = new HttpClient({ addresses, ca });
   try {
-    const response = await dispatcher.request({
-      origin: url.origin,
-      path: `${url.pathname.replace(/\/+$/, "")}${endpoint.path}`,
+    const response = await client.send({
+      url,
+      rawPath: `${url.pathname.replace(/\/+$/, "")}${endpoint.path}`,
       method: "GET",
-      headers: { accept: "application/json", authorization, "user-agent": "lockstep" },
+      headers: { accept: "application/json", authorization },
       signal,
     });
     return await readAnswer(response, endpoint);
   } finally {
     // Not waited for: what is still on its way is of no interest.
-    void dispatcher.destroy();
+    void client.close();
   }
-}
-
-/** What names lead to was looked up and checked before: asking again could give another answer. */
-function pin(addresses: readonly PinnedAddress[]): LookupFunction {
-  return (_host, options, callback) => {
-    if (options.all === true) callback(null, [...addresses]);
-    else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
-  };
 }
 
 async function readAnswer(
-  { statusCode, body }: Dispatcher.ResponseData,
+  response: HttpResponse,
   endpoint: EndpointEntry,
 ): Promise<ExternalAnswer> {
-  if (statusCode !== 200) {
-    // A body that nobody reads ends with the connection. Its status said enough.
-    body.on("error", () => undefined);
-    return { kind: "unreachable", fault: faultOf(statusCode) };
-  }
-  const chunks = await readChunks(body, ANSWER_BYTES_MAX);
-  if (chunks === undefined) return { kind: "unreachable", fault: "too-large" };
-  const json = parseJson(Buffer.concat(chunks).toString("utf8"));
+  if (response.status !== 200) return { kind: "unreachable", fault: faultOf(response.status) };
+  const body = await response.read(ANSWER_BYTES_MAX);
+  if (body === undefined) return { kind: "unreachable", fault: "too-large" };
+  const json = parseJson(body.toString("utf8"));
   const version = readExternalVersion(endpoint, json ?? null);
   return version === undefined
     ? { kind: "unreachable", fault: "no-version" }

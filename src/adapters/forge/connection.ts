@@ -11,7 +11,7 @@ import type { PreviewForge } from "../../ports/preview-forge.ts";
 import { TokenFile } from "../files/secrets.ts";
 import { openOfferBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
-import type { NetworkSettings } from "../http/https-agent.ts";
+import type { NetworkSettings } from "../http/connections.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
 import { createGitHubForge, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";

@@ -1,10 +1,9 @@
-import { readFile } from "node:fs/promises";
-import { type Dispatcher, request } from "undici";
 import { ForgeError, SourceError } from "../../core/base/errors.ts";
 import { type Json, parseJson } from "../../core/object/json.ts";
-import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
+import { HttpClient } from "../http/client.ts";
+import { CaFileError, type NetworkSettings } from "../http/connections.ts";
 import { translateNetworkError } from "../http/network-errors.ts";
-import { readChunks, singleHeaders } from "../http/response.ts";
+import type { HttpResponse } from "../http/response.ts";
 import { type AnswerHead, quoteForge, translateForgeRefusal } from "./errors.ts";
 
 /** What one exchange may take. Bytes and milliseconds. */
@@ -57,11 +56,11 @@ const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 /** JSON over HTTPS to one forge: time-outs, a size cap, own CA, proxy, few redirects inside of the API. Throws `ForgeError` only. */
 export class ForgeHttp {
   readonly #access: ForgeAccess;
-  #opening: Promise<Dispatcher> | undefined;
-  #isClosed = false;
+  readonly #client: HttpClient;
 
   constructor(access: ForgeAccess) {
     this.#access = access;
+    this.#client = new HttpClient({ ...access, connectTimeoutMs: access.limits.connectTimeoutMs });
   }
 
   /** The JSON of a 2xx answer. */
@@ -87,27 +86,42 @@ export class ForgeHttp {
   }
 
   /** Any answer; redirects inside of the API are followed. */
-  async send(question: ForgeQuestion): Promise<ForgeAnswer> {
-    const { api, limits } = this.#access;
+  async send({ method, path, body }: ForgeQuestion): Promise<ForgeAnswer> {
+    const { api, limits, headersOf } = this.#access;
     try {
       const token = await this.#readToken();
-      const signal = AbortSignal.timeout(limits.timeoutMs);
-      let url = parseUrl(`${api}${question.path}`);
-      for (let hops = 0; ; hops += 1) {
-        const answer = await this.#exchange(url, question, { token, signal });
-        const next = chooseRedirect(answer, question.method, url, api);
-        if (next === undefined || hops === REDIRECTS_MAX) return answer;
-        url = next;
-      }
+      const response = await this.#client.send({
+        url: parseUrl(`${api}${path}`),
+        method,
+        headers: {
+          accept: "application/json",
+          ...headersOf(token),
+          ...(body === undefined ? {} : { "content-type": "application/json" }),
+        },
+        body: body === undefined ? undefined : JSON.stringify(body),
+        signal: AbortSignal.timeout(limits.timeoutMs),
+        idleTimeoutMs: limits.silenceTimeoutMs,
+        followRedirect: async (each, redirects) => {
+          const target = redirects < REDIRECTS_MAX ? chooseRedirect(each, method, api) : undefined;
+          if (target !== undefined) await this.#readText(each);
+          return target;
+        },
+      });
+      const text = await this.#readText(response);
+      const json = text.trim() === "" ? null : parseJson(text);
+      return {
+        status: response.status,
+        headers: response.joinedHeaders(),
+        json,
+        said: quoteForge(json, [token]),
+      };
     } catch (error) {
       throw this.#translate(error);
     }
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    const opened = await this.#opening?.catch(() => undefined);
-    await opened?.destroy();
+    await this.#client.close();
   }
 
   async #readToken(): Promise<string> {
@@ -119,68 +133,10 @@ export class ForgeHttp {
     );
   }
 
-  async #exchange(
-    url: URL,
-    { method, body }: ForgeQuestion,
-    { token, signal }: { readonly token: string; readonly signal: AbortSignal },
-  ): Promise<ForgeAnswer> {
-    const { limits, headersOf } = this.#access;
-    const response = await request(url, {
-      method,
-      headers: {
-        accept: "application/json",
-        "user-agent": "lockstep",
-        ...headersOf(token),
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
-      },
-      body: body === undefined ? null : JSON.stringify(body),
-      dispatcher: await this.#dispatcher(),
-      headersTimeout: limits.silenceTimeoutMs,
-      bodyTimeout: limits.silenceTimeoutMs,
-      signal,
-    });
-    const text = await this.#readText(response.body);
-    const json = text.trim() === "" ? null : parseJson(text);
-    return {
-      status: response.statusCode,
-      headers: singleHeaders(response.headers),
-      json,
-      said: quoteForge(json, [token]),
-    };
-  }
-
-  async #dispatcher(): Promise<Dispatcher> {
-    if (this.#isClosed) {
-      throw new ForgeError("unreachable", `${this.#access.api}: the connection is closed`);
-    }
-    this.#opening ??= this.#open();
-    return await this.#opening;
-  }
-
-  async #open(): Promise<Dispatcher> {
-    const { caFile, ...access } = this.#access;
-    try {
-      const ca = caFile === undefined ? undefined : await readFile(caFile, "utf8");
-      return createHttpsAgent({
-        ...access,
-        ca,
-        connectTimeoutMs: access.limits.connectTimeoutMs,
-      });
-    } catch (error) {
-      // The file may be there the next time.
-      this.#opening = undefined;
-      throw new ForgeError(
-        "unreachable",
-        `the CA file ${caFile} cannot be read: check reports.pullRequest.caFile`,
-        { cause: error },
-      );
-    }
-  }
-
-  async #readText(body: AsyncIterable<Buffer>): Promise<string> {
+  async #readText(response: HttpResponse): Promise<string> {
     const { answerBytesMax } = this.#access.limits;
-    const chunks = await readChunks(body, answerBytesMax);
-    if (chunks !== undefined) return Buffer.concat(chunks).toString("utf8");
+    const body = await response.read(answerBytesMax);
+    if (body !== undefined) return body.toString("utf8");
     throw new ForgeError(
       "bad-answer",
       `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
@@ -190,6 +146,10 @@ export class ForgeHttp {
   /** What network and token file say; anything else is a defect and goes on as it is. */
   #translate(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
+    if (error instanceof CaFileError) {
+      const message = `${error.message}: check reports.pullRequest.caFile`;
+      return new ForgeError("unreachable", message, { cause: error.cause });
+    }
     const refusal =
       error instanceof SourceError
         ? error
@@ -217,14 +177,10 @@ const ALL_METHODS = new Set([301, 307, 308]);
  * Where an answer redirects to, if the token may follow: inside of the API, as for a repository that was renamed. Neither
  * another origin nor another part of this one (a page to sign in) gets it.
  */
-function chooseRedirect(
-  { status, headers }: ForgeAnswer,
-  method: string,
-  url: URL,
-  api: string,
-): URL | undefined {
+function chooseRedirect(response: HttpResponse, method: string, api: string): URL | undefined {
+  const { status, url } = response;
   const isFollowed = ALL_METHODS.has(status) || (status === 302 && method === "GET");
-  const location = headers["location"] ?? "";
+  const location = response.joinedHeaders()["location"] ?? "";
   if (!isFollowed || location === "" || !URL.canParse(location, url.href)) return undefined;
   const target = new URL(location, url);
   return isInside(target, new URL(api)) ? target : undefined;

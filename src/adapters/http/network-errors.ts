@@ -1,4 +1,5 @@
 import { SourceError } from "../../core/base/errors.ts";
+import { ClientClosedError } from "./client.ts";
 import { InvalidProxyError, parseProxy } from "./proxy.ts";
 
 const UNREACHABLE = new Set([
@@ -39,6 +40,9 @@ export function translateNetworkError(
   where: string,
   httpsProxy = "",
 ): SourceError | undefined {
+  if (error instanceof ClientClosedError) {
+    return new SourceError("unreachable", `${where}: ${error.message}`);
+  }
   const name = nameOf(error);
   if (name === undefined) return undefined;
   const proxyFault = findProxyFault(error, httpsProxy);

@@ -1,26 +1,51 @@
 import type { Dispatcher } from "undici";
 
-/** Joins the values of repeated headers. */
-export function singleHeaders(headers: Dispatcher.ResponseData["headers"]): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(headers).map(([name, value]) => [
-      name,
-      Array.isArray(value) ? value.join(", ") : (value ?? ""),
-    ]),
-  );
-}
+/** A response whose body is still unread. Read it, discard it or close the client to free the connection. */
+export class HttpResponse {
+  /** The URL that responded, after any redirects. */
+  readonly url: URL;
+  readonly status: number;
+  readonly headers: Dispatcher.ResponseData["headers"];
+  readonly #body: Dispatcher.ResponseData["body"];
 
-/** Reads a body to its end. Stops and returns `undefined` once it exceeds `bytesMax`. */
-export async function readChunks(
-  body: AsyncIterable<Buffer>,
-  bytesMax: number,
-): Promise<Buffer[] | undefined> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of body) {
-    size += chunk.length;
-    if (size > bytesMax) return undefined;
-    chunks.push(chunk);
+  constructor(url: URL, { statusCode, headers, body }: Dispatcher.ResponseData) {
+    this.url = url;
+    this.status = statusCode;
+    this.headers = headers;
+    // Closing the client fails an unread body, which must not become an uncaught exception.
+    this.#body = body.on("error", () => undefined);
   }
-  return chunks;
+
+  /** The headers, with the values of a repeated header joined by commas. */
+  joinedHeaders(): Record<string, string> {
+    return Object.fromEntries(
+      Object.entries(this.headers).map(([name, value]) => [
+        name,
+        Array.isArray(value) ? value.join(", ") : (value ?? ""),
+      ]),
+    );
+  }
+
+  /** Reads the body to its end. Stops and returns `undefined` once it exceeds `bytesMax`. */
+  async readChunks(bytesMax: number): Promise<Buffer[] | undefined> {
+    const body: AsyncIterable<Buffer> = this.#body;
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of body) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > bytesMax) return undefined;
+      chunks.push(chunk);
+    }
+    return chunks;
+  }
+
+  /** Like `readChunks`, as one buffer. */
+  async read(bytesMax: number): Promise<Buffer | undefined> {
+    const chunks = await this.readChunks(bytesMax);
+    return chunks && Buffer.concat(chunks);
+  }
+
+  async discard(): Promise<void> {
+    await this.#body.dump();
+  }
 }

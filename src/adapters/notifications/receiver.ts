@@ -1,6 +1,5 @@
 import { createHmac, randomUUID } from "node:crypto";
 import { resolve } from "node:path";
-import { type Dispatcher, request } from "undici";
 import { SourceError } from "../../core/base/errors.ts";
 import { checkReceiverUrl } from "../../core/config/values/network.ts";
 import type { Notification, ReceiverConfig } from "../../core/documents/notification.ts";
@@ -9,7 +8,9 @@ import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { requireVariable, TokenFile } from "../files/secrets.ts";
-import { createHttpsAgent, type NetworkSettings } from "../http/https-agent.ts";
+import { HttpClient } from "../http/client.ts";
+import type { NetworkSettings } from "../http/connections.ts";
+import type { HttpResponse } from "../http/response.ts";
 
 const QUEUE_LENGTH_MAX = 100;
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -38,7 +39,7 @@ interface Failure {
 export class Receiver implements NotificationPort {
   readonly #config: ReceiverConfig;
   readonly #options: ReceiverOptions;
-  readonly #dispatcher: Dispatcher;
+  readonly #client: HttpClient;
   readonly #queue: Delivery[] = [];
   #draining: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
@@ -48,8 +49,7 @@ export class Receiver implements NotificationPort {
     this.#config = config;
     this.#options = options;
     const { httpsProxy, noProxy } = options;
-    const connectTimeoutMs = REQUEST_TIMEOUT_MS;
-    this.#dispatcher = createHttpsAgent({ ca: undefined, httpsProxy, noProxy, connectTimeoutMs });
+    this.#client = new HttpClient({ httpsProxy, noProxy, connectTimeoutMs: REQUEST_TIMEOUT_MS });
   }
 
   send(notification: Notification): void {
@@ -69,7 +69,7 @@ export class Receiver implements NotificationPort {
     });
     this.#isClosed = true;
     this.#endPause?.();
-    await this.#dispatcher.destroy();
+    await this.#client.close();
     await this.#draining;
   }
 
@@ -103,14 +103,14 @@ export class Receiver implements NotificationPort {
     const body = type === "slack" ? slackBody(delivery) : JSON.stringify(delivery);
     const signature =
       type === "slack" ? {} : signatureHeader(body, await this.#readSecret(secretFile, secretEnv));
-    const response = await request(target.value, {
+    const response = await this.#client.send({
+      url: new URL(target.value),
       method: "POST",
-      headers: { "content-type": "application/json", "user-agent": "lockstep", ...signature },
+      headers: { "content-type": "application/json", ...signature },
       body,
-      dispatcher: this.#dispatcher,
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     });
-    await response.body.dump();
+    await response.discard();
     return findFailure(response);
   }
 
@@ -137,10 +137,10 @@ export class Receiver implements NotificationPort {
   }
 }
 
-function findFailure({ statusCode, headers }: Dispatcher.ResponseData): Failure | undefined {
-  if (statusCode < 300) return undefined;
-  const reason = `the receiver returned HTTP ${statusCode}`;
-  if (statusCode < 500 && statusCode !== 408 && statusCode !== 429) return { reason };
+function findFailure({ status, headers }: HttpResponse): Failure | undefined {
+  if (status < 300) return undefined;
+  const reason = `the receiver returned HTTP ${status}`;
+  if (status < 500 && status !== 408 && status !== 429) return { reason };
   const seconds = Number(headers["retry-after"]) || 0;
   return { reason, retryAfterMs: Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) };
 }

@@ -4,7 +4,7 @@ import { parseSshAddress } from "../../../core/source/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/source/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
-import type { NetworkSettings } from "../../http/https-agent.ts";
+import type { NetworkSettings } from "../../http/connections.ts";
 import { UndiciHttp } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { Transport } from "../transport/transport.ts";

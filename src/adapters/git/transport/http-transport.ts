@@ -1,11 +1,10 @@
-import { readFile } from "node:fs/promises";
-import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
-import { type Dispatcher, request } from "undici";
+import type { HttpClient as GitHttpClient, GitHttpRequest, GitHttpResponse } from "isomorphic-git";
 import { SourceError } from "../../../core/base/errors.ts";
+import { HttpClient } from "../../http/client.ts";
+import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
-import { createHttpsAgent, type NetworkSettings } from "../../http/https-agent.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
-import { readChunks, singleHeaders } from "../../http/response.ts";
+import type { HttpResponse } from "../../http/response.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
 
@@ -31,14 +30,6 @@ const REDIRECT_STATUS = new Set([301, 302, 307, 308]);
 /** As other Git clients do: any non-empty name goes with a token at GitHub, GitLab and Gitea. */
 const DEFAULT_USERNAME = "x-access-token";
 
-interface Exchange {
-  readonly url: URL;
-  readonly method: "GET" | "POST";
-  readonly headers: Record<string, string>;
-  readonly body: Buffer | undefined;
-  readonly signal: AbortSignal;
-}
-
 /**
  * The HTTP side of isomorphic-git for one repository: time-outs, a size cap, own CA, proxy, few redirects.
  * Credentials go only to the origin that the config names. An answer is read to its end before it is handed on, because
@@ -47,19 +38,19 @@ interface Exchange {
 export class UndiciHttp implements Transport {
   readonly #access: HttpAccess;
   readonly #origin: string;
-  #dispatcher: Dispatcher | undefined;
+  readonly #http: HttpClient;
   /** Where the server moved the repository to: later POSTs go there, as git itself does. */
   #movedTo: string | undefined;
   #secrets: readonly string[] = [];
-  #isClosed = false;
 
   constructor(access: HttpAccess) {
     this.#access = access;
+    this.#http = new HttpClient(access);
     this.#origin = new URL(access.url).origin;
   }
 
   /** A client whose every exchange keeps within the budget. */
-  client(budget: ExchangeBudget): HttpClient {
+  client(budget: ExchangeBudget): GitHttpClient {
     return { request: async (asked) => await this.#request(asked, budget) };
   }
 
@@ -69,21 +60,32 @@ export class UndiciHttp implements Transport {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#dispatcher?.destroy();
+    await this.#http.close();
   }
 
   async #request(asked: GitHttpRequest, budget: ExchangeBudget): Promise<GitHttpResponse> {
-    const exchange: Exchange = {
-      url: new URL(this.#moved(asked.url)),
-      method: asked.method === "POST" ? "POST" : "GET",
-      headers: { ...asked.headers, "user-agent": "git/2.0 (lockstep)" },
-      body: asked.body === undefined ? undefined : await bytesOf(asked.body),
-      signal: AbortSignal.timeout(budget.timeoutMs),
-    };
+    const url = new URL(this.#moved(asked.url));
+    const method = asked.method === "POST" ? "POST" : "GET";
+    const body = asked.body === undefined ? undefined : await bytesOf(asked.body);
     try {
-      return await this.#follow(exchange, budget, REDIRECTS_MAX);
+      const response = await this.#http.send({
+        url,
+        method,
+        headers: async (target) => ({
+          ...asked.headers,
+          "user-agent": "git/2.0 (lockstep)",
+          ...(target.origin === this.#origin ? await this.#authorization() : {}),
+        }),
+        body,
+        signal: AbortSignal.timeout(budget.timeoutMs),
+        idleTimeoutMs: this.#access.silenceTimeoutMs,
+        followRedirect: async (each, redirects) => await this.#followRedirect(each, redirects),
+      });
+      return await this.#read(response, method, budget);
     } catch (error) {
+      if (error instanceof CaFileError) {
+        throw new SourceError("not-found", `${error.message}: check source.caFile`, error.cause);
+      }
       throw translateNetworkError(error, this.#access.url, this.#access.httpsProxy) ?? error;
     }
   }
@@ -94,65 +96,32 @@ export class UndiciHttp implements Transport {
     return isOurs ? `${this.#movedTo}${url.slice(base.length)}` : url;
   }
 
-  async #follow(
-    exchange: Exchange,
+  async #read(
+    response: HttpResponse,
+    method: "GET" | "POST",
     budget: ExchangeBudget,
-    hopsLeft: number,
   ): Promise<GitHttpResponse> {
-    const response = await this.#send(exchange);
-    const { location } = response.headers;
-    if (REDIRECT_STATUS.has(response.statusCode) && typeof location === "string") {
-      await response.body.dump();
-      const url = this.#checkRedirect(exchange, location, hopsLeft);
-      return await this.#follow({ ...exchange, url }, budget, hopsLeft - 1);
+    if (response.status !== 200) {
+      throw statusError(response.status, await this.#readErrorText(response), this.#access);
     }
-    if (response.statusCode !== 200) {
-      throw statusError(response.statusCode, await this.#readErrorText(response), this.#access);
-    }
-    const chunks = await readChunks(response.body, budget.responseBytesMax);
+    const chunks = await response.readChunks(budget.responseBytesMax);
     if (chunks === undefined) {
       const message = `${this.#access.url}: the response is larger than ${budget.responseBytesMax} bytes`;
       throw new SourceError("too-large", message);
     }
     const said = findErrorPacket(chunks);
     if (said !== undefined) {
-      throw serverError(this.#access.url, this.mask(said), exchange.method === "GET");
+      throw serverError(this.#access.url, this.mask(said), method === "GET");
     }
-    this.#rememberMove(exchange);
+    if (method === "GET") this.#rememberMove(response.url);
     return {
-      url: exchange.url.href,
-      method: exchange.method,
-      headers: singleHeaders(response.headers),
+      url: response.url.href,
+      method,
+      headers: response.joinedHeaders(),
       body: bodyFrom(chunks),
-      statusCode: response.statusCode,
+      statusCode: response.status,
       statusMessage: "",
     };
-  }
-
-  async #send(exchange: Exchange): Promise<Dispatcher.ResponseData> {
-    if (this.#isClosed) {
-      throw new SourceError("unreachable", `${this.#access.url}: the connection is closed`);
-    }
-    this.#dispatcher ??= await this.#connect();
-    const isOurOrigin = exchange.url.origin === this.#origin;
-    const authorization = isOurOrigin ? await this.#authorization() : {};
-    return await request(exchange.url, {
-      method: exchange.method,
-      headers: { ...exchange.headers, ...authorization },
-      body: exchange.body ?? null,
-      dispatcher: this.#dispatcher,
-      headersTimeout: this.#access.silenceTimeoutMs,
-      bodyTimeout: this.#access.silenceTimeoutMs,
-      signal: exchange.signal,
-    });
-  }
-
-  async #connect(): Promise<Dispatcher> {
-    const { caFile, ...access } = this.#access;
-    return createHttpsAgent({
-      ...access,
-      ca: caFile === undefined ? undefined : await readCa(caFile),
-    });
   }
 
   async #authorization(): Promise<Record<string, string>> {
@@ -163,16 +132,19 @@ export class UndiciHttp implements Transport {
     return { authorization: `Basic ${Buffer.from(userAndToken, "utf8").toString("base64")}` };
   }
 
-  #checkRedirect(exchange: Exchange, location: string, hopsLeft: number): URL {
+  async #followRedirect(response: HttpResponse, redirects: number): Promise<URL | undefined> {
+    const { location } = response.headers;
+    if (!REDIRECT_STATUS.has(response.status) || typeof location !== "string") return undefined;
+    await response.discard();
     const where = this.#access.url;
-    if (hopsLeft === 0 || !URL.canParse(location, exchange.url.href)) {
+    if (redirects === REDIRECTS_MAX || !URL.canParse(location, response.url.href)) {
       throw new SourceError(
         "unreachable",
         `${where}: too many redirects, or a redirect to an invalid URL`,
       );
     }
-    const target = new URL(location, exchange.url);
-    if (target.protocol !== "https:" && target.protocol !== exchange.url.protocol) {
+    const target = new URL(location, response.url);
+    if (target.protocol !== "https:" && target.protocol !== response.url.protocol) {
       throw new SourceError(
         "unreachable",
         `${where}: refusing a redirect from https: to ${target.protocol}`,
@@ -185,17 +157,16 @@ export class UndiciHttp implements Transport {
   }
 
   /** The server's explanation, such as a single sign-on notice. Web pages are not quoted. */
-  async #readErrorText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
-    const chunks = await readChunks(body, ERROR_BYTES_MAX).catch(() => undefined);
-    if (String(headers["content-type"]).includes("html")) return "";
-    return quoteServer(this.mask(Buffer.concat(chunks ?? []).toString("utf8")));
+  async #readErrorText(response: HttpResponse): Promise<string> {
+    const body = await response.read(ERROR_BYTES_MAX).catch(() => undefined);
+    if (String(response.headers["content-type"]).includes("html")) return "";
+    return quoteServer(this.mask(body?.toString("utf8") ?? ""));
   }
 
   /** `<new>/info/refs?service=…` after a redirect tells the repository's new place. */
-  #rememberMove(exchange: Exchange): void {
+  #rememberMove({ origin, pathname }: URL): void {
     const tail = "/info/refs";
-    const { origin, pathname } = exchange.url;
-    if (exchange.method !== "GET" || !pathname.endsWith(tail)) return;
+    if (!pathname.endsWith(tail)) return;
     const base = `${origin}${pathname.slice(0, -tail.length)}`;
     this.#movedTo = base === this.#access.url ? undefined : base;
   }
@@ -240,17 +211,5 @@ function statusError(status: number, said: string, access: HttpAccess): SourceEr
       return error("too-large", "the request is too large for the server");
     default:
       return error("unreachable", "the request failed");
-  }
-}
-
-async function readCa(path: string): Promise<string> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    throw new SourceError(
-      "not-found",
-      `the CA file ${path} cannot be read: check source.caFile`,
-      error,
-    );
   }
 }

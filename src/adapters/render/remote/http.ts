@@ -1,11 +1,9 @@
-import { readFile } from "node:fs/promises";
-import { request } from "undici";
 import { SourceError } from "../../../core/base/errors.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/render/error.ts";
 import { errorCode } from "../../files/errors.ts";
-import { createHttpsAgent, type NetworkSettings } from "../../http/https-agent.ts";
-import { readChunks } from "../../http/response.ts";
+import { HttpClient } from "../../http/client.ts";
+import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import type { Access } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
@@ -71,40 +69,37 @@ export class Http {
     return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
   }
 
+  /** Each hop has its own client and timeout, because the CA file depends on the host. */
   async #send(url: URL, download: Download): Promise<Answer> {
     const { where, accept } = download;
     const authorization = await this.#authorization(url, download);
     const caFile = this.#access.caFileFor(url);
-    const ca =
-      caFile === undefined
-        ? undefined
-        : await readFile(caFile, "utf8").catch(() => {
-            throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
-          });
-    const dispatcher = createHttpsAgent({
+    const client = new HttpClient({
       ...this.#network,
-      ca,
+      caFile,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
     });
     const signal = AbortSignal.timeout(this.#network.timeoutMs);
     try {
-      const headers = { accept, authorization, "user-agent": "lockstep" };
-      const response = await request(url, { dispatcher, signal, headers });
-      const chunks = await readChunks(response.body, BODY_MIB_MAX * 2 ** 20);
-      if (chunks === undefined) {
+      const headers = { accept, authorization };
+      const response = await client.send({ url, method: "GET", headers, signal });
+      const body = await response.read(BODY_MIB_MAX * 2 ** 20);
+      if (body === undefined) {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
-      const body = Buffer.concat(chunks);
-      return { url, status: response.statusCode, headers: response.headers, body };
+      return { url, status: response.status, headers: response.headers, body };
     } catch (error) {
       if (error instanceof RenderError) throw error;
+      if (error instanceof CaFileError) {
+        throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
+      }
       if (signal.aborted) {
         throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
       }
       const code = errorCode(error) ?? "no connection";
       throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
     } finally {
-      await dispatcher.destroy();
+      await client.close();
     }
   }
 }

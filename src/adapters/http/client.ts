@@ -1,0 +1,99 @@
+import type { Dispatcher } from "undici";
+import { type ConnectionSettings, createDispatcher } from "./connections.ts";
+import { HttpResponse } from "./response.ts";
+
+type RequestHeaders = Readonly<Record<string, string | undefined>>;
+
+interface HttpRequest {
+  readonly url: URL;
+  /** Sent exactly as written, in place of the path and query of `url`. Redirects do not use it. */
+  readonly rawPath?: string;
+  readonly method: "GET" | "POST" | "PATCH" | "PUT";
+  /** A function is called again for each redirect, so that credentials can depend on the target. */
+  readonly headers: RequestHeaders | ((url: URL) => Promise<RequestHeaders>);
+  readonly body?: Buffer | string | undefined;
+  /** Aborts the request, its redirects and the reading of its body. */
+  readonly signal: AbortSignal;
+  /** The longest wait for the headers, and between two chunks of the body. */
+  readonly idleTimeoutMs?: number;
+  /**
+   * Called for every response. To follow a redirect, it consumes the body and returns the target, which receives the same
+   * method and body. It must also limit the number of redirects. By default, none is followed.
+   */
+  readonly followRedirect?: (response: HttpResponse, redirects: number) => Promise<URL | undefined>;
+}
+
+export class ClientClosedError extends Error {
+  override readonly name = "ClientClosedError";
+
+  constructor() {
+    super("the connection is closed");
+  }
+}
+
+/**
+ * The HTTP client for everything except the Kubernetes API: Git, forges, downloads, notifications and external targets.
+ * It connects on first use. Credentials, limits, the redirect policy and error messages are up to each caller.
+ */
+export class HttpClient {
+  readonly #settings: ConnectionSettings;
+  #dispatcher: Promise<Dispatcher> | undefined;
+  #isClosed = false;
+
+  constructor(settings: ConnectionSettings) {
+    this.#settings = settings;
+  }
+
+  /**
+   * Returns the response whatever its status.
+   *
+   * @throws {CaFileError | ClientClosedError} and the network errors of undici and Node, untranslated.
+   */
+  async send(request: HttpRequest): Promise<HttpResponse> {
+    let response = await this.#sendOnce(request, request.url, request.rawPath);
+    for (let redirects = 0; ; redirects += 1) {
+      const target = await request.followRedirect?.(response, redirects);
+      if (target === undefined) return response;
+      response = await this.#sendOnce(request, target);
+    }
+  }
+
+  /** Aborts the requests in flight and rejects later ones. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const dispatcher = await this.#dispatcher?.catch(() => undefined);
+    await dispatcher?.destroy();
+  }
+
+  async #sendOnce(
+    { method, headers, body, signal, idleTimeoutMs }: HttpRequest,
+    url: URL,
+    path = url.pathname + url.search,
+  ): Promise<HttpResponse> {
+    const dispatcher = await this.#connect();
+    const response = await dispatcher.request({
+      origin: url.origin,
+      path,
+      method,
+      headers: {
+        "user-agent": "lockstep",
+        ...(typeof headers === "function" ? await headers(url) : headers),
+      },
+      body: body ?? null,
+      headersTimeout: idleTimeoutMs ?? null,
+      bodyTimeout: idleTimeoutMs ?? null,
+      signal,
+    });
+    return new HttpResponse(url, response);
+  }
+
+  async #connect(): Promise<Dispatcher> {
+    if (this.#isClosed) throw new ClientClosedError();
+    this.#dispatcher ??= createDispatcher(this.#settings).catch((error: unknown) => {
+      // The next request tries again: a missing CA file may have been mounted by then.
+      this.#dispatcher = undefined;
+      throw error;
+    });
+    return await this.#dispatcher;
+  }
+}

@@ -1,0 +1,101 @@
+import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import type { LookupFunction } from "node:net";
+import { rootCertificates } from "node:tls";
+import { Agent, type Dispatcher } from "undici";
+import { openPool } from "./proxy.ts";
+
+/** The values of `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`, which `main.ts` reads. */
+export interface NetworkSettings {
+  readonly httpsProxy: string | undefined;
+  readonly noProxy: string | undefined;
+  readonly extraCaFile?: string | undefined;
+}
+
+/** Connections to a configured server. HTTPS goes through the proxy, if there is one. */
+interface StandardConnection extends NetworkSettings {
+  /** A PEM file that is trusted in addition to Node's root certificates. */
+  readonly caFile?: string | undefined;
+  readonly connectTimeoutMs: number;
+}
+
+/** A direct connection to addresses that the caller has resolved and checked. It never uses DNS or a proxy. */
+interface PinnedConnection {
+  readonly addresses: readonly PinnedAddress[];
+  /** A PEM certificate that replaces Node's root certificates. */
+  readonly ca: string | undefined;
+}
+
+export interface PinnedAddress {
+  readonly address: string;
+  readonly family: number;
+}
+
+export type ConnectionSettings = StandardConnection | PinnedConnection;
+
+export class CaFileError extends Error {
+  override readonly name = "CaFileError";
+
+  constructor(path: string, cause: unknown) {
+    super(`the CA file ${path} cannot be read`, { cause });
+  }
+}
+
+/** @throws {CaFileError} */
+export async function createDispatcher(settings: ConnectionSettings): Promise<Dispatcher> {
+  if ("addresses" in settings) return createPinnedDispatcher(settings);
+  const { caFile, extraCaFile, httpsProxy, noProxy, connectTimeoutMs } = settings;
+  const trust =
+    caFile === undefined
+      ? {}
+      : { ca: [...rootCertificates, ...extraCertificates(extraCaFile), await readCa(caFile)] };
+  const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...trust } };
+  return new Agent({
+    factory(origin) {
+      const url = new URL(origin);
+      return openPool(
+        url,
+        url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {},
+        options,
+      );
+    },
+  });
+}
+
+function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher {
+  return new Agent({
+    connections: 1,
+    connect: {
+      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
+      rejectUnauthorized: true,
+      lookup: fixedLookup(addresses),
+      ...(ca === undefined ? {} : { ca }),
+    },
+  });
+}
+
+/** A second DNS lookup could return other addresses than the checked ones (DNS rebinding). */
+function fixedLookup(addresses: readonly PinnedAddress[]): LookupFunction {
+  return (_host, options, callback) => {
+    if (options.all === true) callback(null, [...addresses]);
+    else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
+  };
+}
+
+async function readCa(path: string): Promise<string> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (error) {
+    throw new CaFileError(path, error);
+  }
+}
+
+/** Passing `ca` replaces all that Node trusts, and `rootCertificates` leaves these out. */
+function extraCertificates(path: string | undefined): readonly string[] {
+  try {
+    return path === undefined ? [] : [readFileSync(path, "utf8")];
+  } catch {
+    // Node has already warned about the file at start-up, and ignores it too.
+    return [];
+  }
+}

@@ -1,0 +1,71 @@
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { createServer, type RequestListener } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ClientClosedError, HttpClient } from "../../../../src/adapters/http/client.ts";
+import { CaFileError } from "../../../../src/adapters/http/connections.ts";
+
+const GET = { method: "GET", headers: {}, signal: new AbortController().signal } as const;
+
+test("a redirect is followed only on request, with the headers for its target", async () => {
+  const target = await serve((request, response) => response.end(request.headers["x-host"]));
+  const url = await serve((_, response) =>
+    response.writeHead(307, { location: target.href }).end(),
+  );
+  const client = openClient();
+  expect((await client.send({ ...GET, url })).status).toBe(307);
+
+  const response = await client.send({
+    ...GET,
+    url,
+    headers: async ({ host }) => ({ "x-host": host }),
+    async followRedirect(each) {
+      if (each.status !== 307) return undefined;
+      await each.discard();
+      return target;
+    },
+  });
+  expect([response.url, String(await response.read(100))]).toEqual([target, target.host]);
+});
+
+test("a body may reach the size limit, but not exceed it", async () => {
+  const url = await serve((_, response) => response.end("12345"));
+  const client = openClient();
+  expect(String(await (await client.send({ ...GET, url })).read(5))).toBe("12345");
+  expect(await (await client.send({ ...GET, url })).read(4)).toBeUndefined();
+});
+
+test("a CA file that was missing is read again for the next request", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "lockstep-ca-"));
+  onTestFinished(async () => await rm(folder, { recursive: true }));
+  const url = await serve((_, response) => response.end());
+  const client = openClient(join(folder, "ca.pem"));
+  await expect(client.send({ ...GET, url })).rejects.toThrow(CaFileError);
+  await writeFile(join(folder, "ca.pem"), "");
+  expect((await client.send({ ...GET, url })).status).toBe(200);
+});
+
+test("closing ends an unread body and rejects later requests", async () => {
+  const url = await serve((_, response) => response.write("unfinished"));
+  const client = openClient();
+  await client.send({ ...GET, url });
+  await client.close();
+  await expect(client.send({ ...GET, url })).rejects.toThrow(ClientClosedError);
+});
+
+function openClient(caFile?: string): HttpClient {
+  const noProxy = { httpsProxy: undefined, noProxy: undefined };
+  const client = new HttpClient({ ...noProxy, caFile, connectTimeoutMs: 10_000 });
+  onTestFinished(async () => await client.close());
+  return client;
+}
+
+async function serve(listener: RequestListener): Promise<URL> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  const address = server.address();
+  return new URL(`http://127.0.0.1:${typeof address === "object" ? address?.port : ""}/`);
+}
