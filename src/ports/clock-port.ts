@@ -1,4 +1,4 @@
-/** The time and timers; tests hand in one that they move themselves. */
+/** Time and timers. Tests pass a clock that they advance themselves. */
 export interface ClockPort {
   /** Epoch milliseconds. */
   now(): number;

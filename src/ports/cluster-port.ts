@@ -18,7 +18,7 @@ export interface ServedKind {
   readonly facts: KindFacts;
 }
 
-/** Which objects of one kind. */
+/** Selects objects of one kind. */
 export interface Selection {
   readonly apiVersion: string;
   readonly kind: string;
@@ -39,9 +39,11 @@ export type WatchHandler = (key: ObjectKey | undefined) => void;
 export interface Following {
   readonly selection: Selection;
   /**
-   * `syncing`: the first list has not come back. `unreadable`: the kind cannot be listed now (it goes on trying);
-   * `objects` are then the last known ones and must not be taken for the truth about absence.
-   * The call takes constant time. Its maps are updated in place, so copy what must survive an `await`.
+   * `syncing`: the first list has not completed. `unreadable`: the list fails and is being retried;
+   * `objects` is then the last known state, and does not prove that an object is absent.
+   *
+   * The call takes constant time. Its maps are updated in place, so copy what must survive an
+   * `await`.
    */
   state(): FollowingState;
   /** Discards the watch and lists again. A synced state becomes `syncing` at once, and keeps its objects meanwhile. */
@@ -56,32 +58,40 @@ interface WriteGuard {
 
 export interface FollowingState {
   readonly kind: "syncing" | "synced" | "not-served" | "unreadable";
-  /** Why not, one sentence; empty when synced. */
+  /** Why the watch is not synced, in one sentence. Empty when it is. */
   readonly reason: string;
-  /** Of `unreadable`: what the server refused the list with, if it did. */
+  /** For `unreadable`: the API error's code, if there was one. */
   readonly code?: ClusterErrorCode | undefined;
   readonly objects: ReadonlyMap<ObjectKey, JsonObject>;
-  /** How Jobs were when they were deleted, the newest hundred: a time to live of nothing takes one away as it ends. */
+  /**
+   * The last state of the 100 most recently deleted Jobs. With a TTL of zero, a Job is deleted as
+   * soon as it finishes.
+   */
   readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
-  /** What single writes took away, or applies put there, while the watch went on without a gap; without the field nothing was seen. */
+  /**
+   * The removals and applies that were seen in individual writes since the last list. If unset,
+   * none were seen.
+   */
   readonly edits?: ReadonlyMap<ObjectKey, readonly SeenEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
   /** Replaces `resourceVersion` in a state that joins several watches, each of which advances by itself. */
   readonly resourceVersionAt?: (id: ObjectId) => string;
-  /** Grows with each change of `objects` or `kind`. */
+  /** Increases with each change of `objects` or `kind`. */
   readonly version: number;
   /** Epoch milliseconds of the newest event or list. */
   readonly changedAtMs: number;
 }
 
-/** Kinds (`Deployment.apps`), sorted. */
+/** Sorted lists of kinds, such as `Deployment.apps`. */
 export interface KindsOf {
-  /** With at least one of the objects. */
+  /** Kinds with at least one matching object. */
   readonly kinds: readonly string[];
-  /** May not be listed: nobody knows. */
+  /** Kinds that we are forbidden to list. */
   readonly unknown: readonly string[];
-  /** Did not answer now; `*.sea.example` where not even the kinds of a group are known. */
+  /**
+   * Kinds whose list failed temporarily. `*.sea.example` stands for a group whose discovery failed.
+   */
   readonly unanswered: readonly string[];
 }
 
@@ -96,7 +106,7 @@ export interface DeleteRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** What the object owns is left in place. Otherwise it is deleted first. */
+  /** Leaves the object's dependents in place. Otherwise they are deleted first. */
   readonly keepsDependents?: boolean;
 }
 
@@ -109,30 +119,34 @@ export interface ApplyAnswer {
 /** One RFC 6902 operation. */
 export type JsonPatchOperation = Operation;
 
-/** What people must know about one object, as a Kubernetes Event. Never holds a value of a Secret. */
+/** A Kubernetes Event about one object. It must never hold a Secret's value. */
 export interface ClusterEvent {
   readonly regarding: ObjectRef & { readonly uid: string };
   readonly type: "Normal" | "Warning";
   /** CamelCase: `Held`, `DriftReverted`, `Stalled`. */
   readonly reason: string;
   readonly note: string;
-  /** Events of one reason that belong together although their notes differ: one series whose count grows. */
+  /** Counts events with the same reason as one series, even if their notes differ. */
   readonly isSeries?: boolean;
 }
 
 /**
- * One cluster, as one field manager. Every method but `follow` sends requests and throws `ClusterError`.
- * Writes are server-side apply with `force` and strict field validation, or the guarded JSON patch.
+ * One cluster, as one field manager. Methods that send requests throw `ClusterError`. Writes use
+ * server-side apply with `force` and strict field validation, or a guarded JSON patch.
  */
 export interface ClusterPort {
-  /** The kind at that version, or at the server's preferred one when `version` is left out. From cached discovery; asks again once when unknown. */
+  /**
+   * The kind at that version, or at the server's preferred one. It uses cached discovery, and
+   * reloads it once on a miss.
+   */
   findKind(kind: {
     readonly group: string;
     readonly kind: string;
     readonly version?: string;
   }): Promise<ServedKind | undefined>;
   /**
-   * The server's version and APIs, from cached discovery unless `isFresh`. `silentGroups` did not answer, so their kinds are missing.
+   * The server's version and APIs, from cached discovery unless `isFresh`. The kinds of
+   * `unavailableGroups` are missing.
    */
   readCapabilities(
     isFresh: boolean,
@@ -140,9 +154,9 @@ export interface ClusterPort {
   /** One fresh GET by name. */
   read(ref: ObjectRef): Promise<Sighting>;
   /**
-   * Many fresh reads by name, bounded concurrency; refusals become `unreadable`.
+   * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`.
    *
-   * @param read Sends the single reads that no LIST makes unnecessary.
+   * @param read Reads each object that a LIST has not already shown to be absent.
    */
   readMany(
     refs: readonly ObjectRef[],
@@ -151,8 +165,8 @@ export interface ClusterPort {
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
   list(selection: Selection): Promise<readonly JsonObject[]>;
   /**
-   * The kinds that hold objects with these labels: one short list for each kind that is served, in all groups or in one.
-   * A kind that may not be listed cluster-wide is listed in `namespaces`.
+   * Finds the kinds that have objects with these labels, by one short list per kind, in all groups
+   * or in one. A kind that cannot be listed cluster-wide is listed in `namespaces`.
    */
   findKindsOf(
     labelSelector: string,
@@ -160,9 +174,12 @@ export interface ClusterPort {
     namespaces?: readonly string[],
   ): Promise<KindsOf>;
   apply(request: ApplyRequest): Promise<ApplyAnswer>;
-  /** Creates by POST: of two that do so one gets `conflict`. For what no manifest stands for. */
+  /**
+   * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for objects
+   * without a manifest.
+   */
   create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
-  /** Dry-run create by POST (not apply), to see what a clean object holds. */
+  /** A dry-run create by POST, which shows what a newly created object would hold. */
   probeCreate(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
   /** `application/json-patch+json` with our field manager. */
   patchOwnership(request: {
@@ -170,14 +187,17 @@ export interface ClusterPort {
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject>;
   /**
-   * Deletes exactly that version of the object, its dependents first (`Foreground`): it is gone when they are. One that is gone
-   * already, and another version of it, are a `conflict`.
+   * Deletes exactly that version of the object, with foreground propagation unless
+   * `keepsDependents`. Throws `conflict` if the object is missing or has changed.
    */
   delete(request: DeleteRequest): Promise<void>;
-  /** Starts to follow a selection; `onChange` runs after the state was updated, and never before `follow` returned. */
+  /**
+   * Starts a watch. `onChange` runs after the state is updated, and never before this call has
+   * returned.
+   */
   follow(selection: Selection, onChange: WatchHandler): Following;
   recordEvent(event: ClusterEvent): Promise<void>;
-  /** Requests sent so far by verb, watches apart: for tests, metrics and "a converged pass makes no request". */
+  /** The number of requests sent so far, for metrics and tests. */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };
   close(): Promise<void>;
 }

@@ -1,10 +1,10 @@
 import type { JsonObject } from "../core/object/json.ts";
 import type { ContentKeys } from "../core/restart/source-view.ts";
 
-/** Keyed digests, with keys that lie in a Secret of the agent's namespace. */
+/** Keyed digests. The keys are stored in a Secret in the agent's namespace. */
 export interface ContentKeysPort {
-  /** The keys of such a Secret; `undefined`: it holds none that can be used. */
+  /** The keys in that Secret, or `undefined` if it has no usable key. */
   open(secret: JsonObject): ContentKeys | undefined;
-  /** The `data` of a new one: a single new key. */
+  /** The `data` for a new Secret, with one new key. */
   make(): JsonObject;
 }

@@ -1,24 +1,24 @@
 import type { JsonObject } from "../core/object/json.ts";
 
-/** What the demo needs of the world besides what every command has. */
+/** What the demo needs beyond the normal command context. */
 export interface DemoStage {
-  /** A folder of its own; it is removed when the process ends. */
+  /** A temporary folder, which is removed when the process ends. */
   readonly folder: string;
-  /** Makes the example's repository from the manifests that come with the program. */
+  /** Creates the example repository from the manifests that ship with Lockstep. */
   readonly makeRepository: (at: {
     readonly repository: string;
     readonly branch: string;
   }) => Promise<unknown>;
-  /** Edits files of a repository and commits them, as a person does. */
+  /** Edits files of a repository and commits them. */
   readonly commitEdit: (edit: EditToCommit) => Promise<CommittedEdit>;
-  /** Writes to the cluster as somebody who is not the agent. @throws {ClusterError} */
+  /** Writes to the cluster as another field manager. @throws {ClusterError} */
   readonly patchAs: (write: ForeignPatch) => Promise<void>;
 }
 
-/** A change of a live object by somebody who is not the agent. */
+/** A change to a live object by another field manager. */
 export interface ForeignPatch {
   readonly kubeconfig: string;
-  /** Field manager: who the object will say it was. */
+  /** The field manager to record in `managedFields`. */
   readonly manager: string;
   readonly target: {
     readonly group: string;
@@ -31,19 +31,18 @@ export interface ForeignPatch {
   readonly patch: JsonObject;
 }
 
-/** An edit of a work tree, as a person makes it with an editor and `git commit -a`. */
+/** An edit of a work tree, followed by `git commit -a`. */
 export interface EditToCommit {
-  /** A repository with a work tree and a name to commit in. */
+  /** A repository with a work tree and a configured author. */
   readonly repository: string;
   readonly message: string;
-  /** What a file is to hold; the same text leaves it alone. */
+  /** Returns a file's new text. An unchanged text leaves the file alone. */
   readonly edit: (path: string, text: string) => string;
 }
 
-/** What became of it. */
 export interface CommittedEdit {
   readonly commit: string;
-  /** By path. */
+  /** Sorted by path. */
   readonly changes: readonly EditedFile[];
 }
 

@@ -4,11 +4,11 @@ import type { JsonObject } from "../core/object/json.ts";
 import type { ExternalAnswer } from "../core/rollout/versions/external.ts";
 
 export interface ExternalQuestion {
-  /** What is asked: `Kibana.kibana.k8s.elastic.co`. */
+  /** The target's kind: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
-  /** The Secret as it was read: url, credentials and CA. Never part of the answer. */
+  /** The Secret with the URL, credentials and CA. Its content never appears in the result. */
   readonly secret: JsonObject;
-  /** The hosts that may be asked. */
+  /** The hosts that may be contacted. */
   readonly allow: readonly ExternalHost[];
   /** From the configuration, in addition to the catalogue's. */
   readonly endpoints?: readonly EndpointEntry[] | undefined;
@@ -17,6 +17,9 @@ export interface ExternalQuestion {
 
 /** Targets outside the cluster. */
 export interface ExternalPort {
-  /** Asks one target for its version, once, within a bounded time. What network and target refuse is an answer, too. */
+  /**
+   * Queries one target's version once, with a timeout. Network and HTTP errors are returned as
+   * results, not thrown.
+   */
   ask(question: ExternalQuestion): Promise<ExternalAnswer>;
 }

@@ -1,50 +1,52 @@
 /** The pull requests (GitLab: merge requests) and commit statuses of one repository. Every method but `close` throws `ForgeError`. */
 export interface ForgePort {
   /**
-   * The pull request from `head`: the open one, whatever it goes into by now, else the newest that went into `base` or is `known`.
-   * Those from forks do not count.
+   * The pull request from `head`: an open one into any branch, else the newest that targeted `base`
+   * or is `known`. Those from forks are ignored.
    */
   findPullRequest(wanted: WantedPullRequest): Promise<PullRequest | undefined>;
-  /** Opens a pull request; one that others opened meanwhile is returned as it is. */
+  /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */
   createPullRequest(request: NewPullRequest): Promise<PullRequest>;
   updatePullRequest(
     number: number,
     content: { readonly title: string; readonly body: string },
   ): Promise<void>;
-  /** Names; what does not exist is created. */
+  /** Adds labels by name, and creates those that do not exist. */
   addLabels(number: number, labels: readonly string[]): Promise<void>;
   comment(number: number, body: string): Promise<void>;
-  /** One that is closed or merged already is left as it is. */
+  /** Does nothing if it is already closed or merged. */
   closePullRequest(number: number): Promise<void>;
-  /** Where people read a file of a branch, fit for a link in Markdown; `undefined`: the forge does not say where its pages are. */
+  /**
+   * A file's web URL, escaped for a Markdown link, or `undefined` if the forge reports no web URL.
+   */
   findFilePage(file: BranchFile): Promise<string | undefined>;
   setCommitStatus(commit: string, status: CommitStatus): Promise<void>;
   /** The newest status with this context. */
   findCommitStatus(commit: string, context: string): Promise<PostedStatus | undefined>;
-  /** What the forge takes, in UTF-16 units. Longer texts are refused (`too-large`) and not sent. */
+  /** Maximum text lengths in UTF-16 units. Longer texts throw `too-large` and are not sent. */
   readonly limits: ForgeLimits;
   close(): Promise<void>;
 }
 
 export interface ForgeLimits {
-  /** Of a pull request, and of a comment. */
+  /** For a pull request's body, and for a comment. */
   readonly body: number;
   readonly title: number;
-  /** Of a commit status. */
+  /** For a commit status. */
   readonly description: number;
 }
 
 export interface BranchFile {
   readonly branch: string;
-  /** From the repository's root. */
+  /** Relative to the repository's root. */
   readonly path: string;
 }
 
 export interface WantedPullRequest {
   readonly head: string;
-  /** Of several open ones the one into it is meant. */
+  /** If several are open, the one into this branch is preferred. */
   readonly base: string;
-  /** The number of one that was seen before. */
+  /** The number of a previously seen pull request. */
   readonly known?: number;
 }
 
@@ -57,12 +59,12 @@ export interface NewPullRequest {
 
 export interface PullRequest {
   readonly number: number;
-  /** For people. */
+  /** The web URL. */
   readonly url: string;
   readonly state: "open" | "merged" | "closed";
-  /** Of an open one the tip of `head`. Of a closed one it is that, too, at some forges, even when it was pushed later. */
+  /** The tip of `head`. Some forges keep updating it after the pull request is closed. */
   readonly headCommit: string;
-  /** The branch that it goes into: people may point it at another one. */
+  /** The target branch, which users can change. */
   readonly base: string;
   readonly title: string;
   readonly body: string;

@@ -2,7 +2,7 @@ import type { Permission } from "../core/install/rbac.ts";
 import type { ResourceNames } from "../core/object/resource-names.ts";
 import type { ClusterPort } from "./cluster-port.ts";
 
-/** Which cluster a connection leads to. */
+/** The cluster that a connection points to. */
 interface ClusterTarget {
   readonly server: string;
   /** The kubeconfig context and its default namespace. */
@@ -10,7 +10,7 @@ interface ClusterTarget {
   readonly namespace?: string | undefined;
 }
 
-/** Questions that commands ask a cluster without opening a stack. Every method throws `ClusterError`. */
+/** Lets commands inspect a cluster without opening a stack. Every method throws `ClusterError`. */
 export interface ClusterInspector {
   readonly cluster: ClusterPort;
   readonly clusterAs: (
@@ -18,6 +18,6 @@ export interface ClusterInspector {
   ) => ClusterPort;
   readonly findTarget: () => Promise<ClusterTarget>;
   listResources(): Promise<readonly ResourceNames[]>;
-  /** Asks like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */
+  /** Like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */
   isAllowed(permission: Permission, user: string | undefined): Promise<boolean>;
 }

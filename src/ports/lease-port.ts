@@ -1,20 +1,21 @@
-/** Who may write to a stack: one Kubernetes Lease (coordination.k8s.io/v1) per stack. Throws `ClusterError`. */
+/** Leader election, with one Kubernetes Lease per stack. Methods throw `ClusterError`. */
 export interface LeasePort {
-  /** This process among the heartbeats. */
+  /** Identifies this process in the heartbeats. */
   readonly replicaId: string;
   /**
-   * Renews our own Lease, acquires a free or expired one, or says who holds it.
+   * Renews our Lease, acquires a free or expired one, or reports its holder.
    *
-   * @param mayAcquire Asked when the Lease is free. If it declines, the state is `taken` with an empty holder.
+   * @param mayAcquire Called when the Lease is free. If it returns false, the state is `taken` with
+   * an empty holder.
    */
   hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
   /** Sets or removes heartbeats by replica id, and returns those of all replicas. */
   writeHeartbeats(
     changes: ReadonlyMap<string, Heartbeat | undefined>,
   ): Promise<ReadonlyMap<string, Heartbeat>>;
-  /** Gives our own Lease back; nothing happens when it is not ours. */
+  /** Releases the Lease if we hold it. */
   release(name: string): Promise<void>;
-  /** Deletes a Lease that is our own or names no holder; nothing happens to one that names somebody else. */
+  /** Deletes the Lease if we hold it, or if it has no holder. */
   remove(name: string): Promise<void>;
 }
 

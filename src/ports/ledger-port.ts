@@ -1,19 +1,19 @@
 /** The branch that holds drift reports, append-only. Every method throws `SourceError`. */
 export interface LedgerPort {
-  /** The text of these files at the branch's fetched tip; files (or a branch) that do not exist are left out. */
+  /** The texts of these files at the branch's tip. Missing files are left out. */
   readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /**
-   * Commits the files on the fetched tip and pushes; on a lost race fetches and commits again, a bounded number of
-   * times with jitter. Nothing is committed when the tip holds these very files.
+   * Commits the files on the branch's tip and pushes. After a lost race, it fetches and retries a
+   * limited number of times.
    *
-   * @returns the new commit's id, or `undefined` when nothing had to change.
+   * @returns the new commit's id, or `undefined` if the tip already has these files.
    */
   commit(change: LedgerChange): Promise<string | undefined>;
   close(): Promise<void>;
 }
 
 export interface LedgerChange {
-  /** Path to text. */
+  /** Text by path. */
   readonly files: ReadonlyMap<string, string>;
   readonly message: string;
 }

@@ -1,7 +1,10 @@
-/** Fields of a log line. Values of Secrets and credentials never get here; the adapter masks what looks like one. */
+/**
+ * The fields of a log line. Never pass Secret values or credentials; the adapter's masking is only
+ * a safety net.
+ */
 export type LogFields = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** The agent's log, on stderr. One sentence a line, facts in fields. */
+/** The agent's log, on stderr. A message is one sentence, and details go into fields. */
 export interface LogPort {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;

@@ -1,4 +1,7 @@
-/** What is counted. Names and labels are stable; label values come from the config and from closed lists, but for `contested`. */
+/**
+ * Metric names and labels are stable. Except for `contested`, label values come from the
+ * configuration or from fixed lists.
+ */
 export interface MetricsPort {
   passStarted(stack: string): void;
   passEnded(facts: {
@@ -8,7 +11,7 @@ export interface MetricsPort {
   }): void;
   written(facts: {
     readonly stack: string;
-    /** `answer`: a request on a live object was done, its annotation goes. */
+    /** `answer` removes a request annotation from a live object after the request was handled. */
     readonly verb: "apply" | "transfer" | "delete" | "answer";
     readonly count: number;
   }): void;
@@ -19,11 +22,17 @@ export interface MetricsPort {
   }): void;
   /** Gauges: how many objects are in each phase now. */
   phases(stack: string, counts: ReadonlyMap<string, number>): void;
-  /** Gauges: who fights for what now, and how often it was taken back. Few, and gone when the fight is over. */
+  /**
+   * Gauges: the current fights, with their numbers of reverts. A series is removed when its fight
+   * ends.
+   */
   contested(stack: string, fights: readonly ContestedPlace[]): void;
 }
 
-/** A place that is fought for. The manager is the first that was seen: one that changes its name makes no second gauge. */
+/**
+ * A field in a fight. `manager` is the first one seen, so a manager that changes its name adds no
+ * series.
+ */
 interface ContestedPlace {
   readonly object: string;
   readonly path: string;
@@ -31,17 +40,17 @@ interface ContestedPlace {
   readonly count: number;
 }
 
-/** What became of a request at the listener for hooks. */
+/** The outcome of a webhook request. `rung` means that it triggered a fetch. */
 export type HookOutcome =
   | "rung"
-  /** It names a repository that no stack follows. */
+  /** It names a repository that no stack uses. */
   | "no-stack"
-  /** It has no signature of a known form. */
+  /** It has no signature in a known format. */
   | "unsigned"
-  /** The signature is not of our secret. */
+  /** The signature does not match our secret. */
   | "forged"
   | "too-large"
-  /** The body did not come, or not in time. */
+  /** The body was incomplete or timed out. */
   | "cut"
   | "wrong-path"
   | "wrong-method"
@@ -49,7 +58,6 @@ export type HookOutcome =
   /** Our own secret cannot be read. */
   | "no-secret";
 
-/** What is counted of hooks. */
 export interface HookMetrics {
   hookAnswered(outcome: HookOutcome): void;
 }

@@ -1,32 +1,41 @@
 /**
- * The branch of a pull request: one commit on the tip of the branch that is synced, made anew when what it offers or that tip
- * changes. Every method throws `SourceError`.
+ * The branch of a pull request. It is one commit on the source branch's tip, rebuilt when the
+ * proposal or that tip changes. Every method throws `SourceError`.
  */
 export interface OfferBranchPort {
-  /** Where it is on the remote; `undefined`: there is no such branch. */
+  /** The tip on the remote, or `undefined` if the branch does not exist. */
   findTip(): Promise<OfferTip | undefined>;
-  /** Makes the commit and moves the branch to it, unless it says the same already. Others' commits on it are never lost. */
+  /**
+   * Creates the commit and moves the branch to it, unless it is up to date. The push succeeds only
+   * if the branch is still at `expected`.
+   */
   rebuild(change: OfferChange): Promise<RebuiltOffer>;
   close(): Promise<void>;
 }
 
 export interface OfferTip {
   readonly commit: string;
-  /** The config's author made it. Else somebody went on with the branch, and it is theirs, unless we know that we pushed it. */
+  /**
+   * Whether the configured author committed it. If not, a user has taken over the branch, unless we
+   * recorded pushing this commit.
+   */
   readonly isOurs: boolean;
 }
 
 export interface OfferChange {
-  /** The commit on which it stands, the tip of the branch that is synced. */
+  /** The parent commit, which is the source branch's tip. */
   readonly base: string;
-  /** Path from the repository's root to text. */
+  /** Text by path from the repository's root. */
   readonly files: ReadonlyMap<string, string>;
   readonly message: string;
-  /** Where the branch is; `undefined`: not there yet. */
+  /** The branch's expected tip, or `undefined` if it must not exist. */
   readonly expected: string | undefined;
 }
 
-/** `empty`: the base has these very files. `lost`: one of the two branches has moved meanwhile; look again. */
+/**
+ * `empty`: the base already has these files. `lost`: one of the two branches has moved, so the
+ * caller must retry.
+ */
 export type RebuiltOffer =
   | { readonly kind: "pushed" | "same"; readonly commit: string }
   | { readonly kind: "empty" | "lost" };

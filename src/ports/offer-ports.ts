@@ -1,7 +1,7 @@
 import type { ForgePort } from "./forge-port.ts";
 import type { OfferBranchPort } from "./offer-branch-port.ts";
 
-/** Where a stack's pull request is opened; a stack without one in its config has none. */
+/** The ports for a stack that has a pull request configured. */
 export interface OfferPorts {
   readonly forge: ForgePort;
   readonly branch: OfferBranchPort;

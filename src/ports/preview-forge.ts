@@ -4,7 +4,7 @@ export interface PreviewForge {
   listOpen(base: string): Promise<readonly OpenPullRequest[]>;
   /** The newest commit that a pull request shares with `tip`, a commit of its base branch. */
   findMergeBase(pull: OpenPullRequest, tip: string): Promise<string>;
-  /** The newest comment that starts with `prefix` and is not known to be someone else's. */
+  /** The newest comment that starts with `prefix`, excluding those known to have another author. */
   findComment(number: number, prefix: string): Promise<ForgeComment | undefined>;
   editComment(number: number, comment: ForgeComment): Promise<void>;
 }

@@ -1,12 +1,14 @@
 /** The branches of a stack's repository that commits are promoted to. Every method but `close` throws `SourceError`. */
 export interface PromotionPort {
-  /** `undefined`: there is no such branch. */
+  /** Whether the branch contains the commit, or `undefined` if the branch does not exist. */
   contains(branch: string, commit: string): Promise<boolean | undefined>;
   /**
-   * Creates the branch or fast-forwards it to a commit that the repository has. It never removes a commit from the branch.
+   * Creates the branch or fast-forwards it to a commit that the repository has. It never removes a
+   * commit from the branch.
    *
-   * @param mayPush Asked after the history has been fetched.
-   * @returns whether the branch now contains the commit. False if it moved meanwhile, or `mayPush` said no.
+   * @param mayPush Called after the history has been fetched.
+   * @returns whether the branch now contains the commit. False if it moved meanwhile, or `mayPush`
+   * returned false.
    */
   fastForward(branch: string, commit: string, mayPush: () => boolean): Promise<boolean>;
   close(): Promise<void>;

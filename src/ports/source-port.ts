@@ -1,6 +1,6 @@
 import type { TreeEntry } from "../core/manifest/files/source-tree.ts";
 
-/** How one commit stands to another. `unknown`: history is too short to say. */
+/** How one commit relates to another. `unknown` means that the available history is too short. */
 export type Relation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
 
 /** A folder or file of the working tree that stands in for a stack's source. */
@@ -15,13 +15,19 @@ export interface LocalPath {
 
 /** One branch of one repository, read only. Every method throws `SourceError`. */
 export interface SourcePort {
-  /** Asks the remote for the branch's tip and fetches it when it is new. The commit's id, 40 hex digits. */
+  /** Resolves the branch's tip and fetches it if it is new. Returns the commit's id. */
   findTip(): Promise<string>;
-  /** All entries of the commit's tree under the stack's path. A commit that was lost is fetched by its id. */
+  /**
+   * All entries of the commit's tree under the stack's path. A commit that is not in the clone is
+   * fetched by its id.
+   */
   readTree(commit: string): Promise<readonly TreeEntry[]>;
   /** All entries of the commit's tree, also those outside the stack's path. An entry's `oid` is a hash of its content. */
   readRepositoryTree(commit: string): Promise<readonly TreeEntry[]>;
-  /** The regular file at a path from the repository's root, if there is one. It lists no folder but those on the way. */
+  /**
+   * The regular file at a path from the repository's root, if there is one. It reads only the
+   * file's parent folders.
+   */
   findFile(commit: string, path: string): Promise<TreeEntry | undefined>;
   /** A blob's exact bytes; throws `too-large` over 128 MiB. For a symlink: its target. */
   readBytes(blob: string): Promise<Uint8Array>;
@@ -33,9 +39,12 @@ export interface SourcePort {
     /** Absent for a folder. */
     readonly committedAtMs?: number;
   }>;
-  /** How `commit` stands to `other`: `ancestor` = `commit` comes before `other`. */
+  /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<Relation>;
-  /** Calls back when refs of a local folder change; remote repositories never call. Returns the stop function. */
+  /**
+   * Calls back when the ref of a local repository changes, and never for a remote one. Returns a
+   * function that stops it.
+   */
   watch(onChange: () => void): () => void;
   close(): Promise<void>;
 }

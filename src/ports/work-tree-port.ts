@@ -1,13 +1,16 @@
 import type { SourcePort } from "./source-port.ts";
 
-/** Files that a person works on. */
+/** The user's working tree. */
 export interface WorkTreePort {
-  /** As a person would type it. */
+  /** The path to show in messages. */
   readonly folder: string;
-  /** The text of a regular file by its path from the root; `undefined` when there is none, or when it is a link or no text. */
+  /**
+   * The text of a file, by path from the root. `undefined` if it is missing, a symlink or not UTF-8
+   * text.
+   */
   readonly read: (path: string) => Promise<string | undefined>;
   /** The files as they are now, as the source of a stack at this path. */
   readonly openSource: (stackPath: string) => SourcePort;
-  /** Puts another text into a file that was read, all of it or nothing. */
+  /** Atomically replaces the text of an existing file. */
   readonly write: (path: string, text: string) => Promise<void>;
 }

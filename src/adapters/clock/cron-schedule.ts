@@ -1,13 +1,15 @@
 import { createTask } from "node-cron";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 
-/** The next time is looked up again this often, because clocks are set and machines sleep. */
+/**
+ * The next run is recomputed this often, because the system clock can jump and machines can sleep.
+ */
 const LOOK_MS_MAX = 60_000;
 
 /**
- * Cron schedules in UTC, which has no repeated hour; node-cron reads the expressions. Whatever the clock does, the next run is the next
- * time of the schedule, and times that were missed make one run together: node-cron's own timer would step through each of
- * them and wait for one that the clock has left behind.
+ * Cron schedules in UTC, which has no repeated hour. node-cron only parses the expressions: its own
+ * timer would replay every missed run, and would stall after the clock is set back. Here, missed
+ * runs collapse into one.
  */
 export const cronSchedule: SchedulePort = {
   repeat(expression, callback) {

@@ -3,7 +3,6 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 /** Node fires a timer with a longer delay at once. @see https://nodejs.org/api/timers.html#settimeoutcallback-delay-args */
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
-/** The machine's time and timers. */
 export function createSystemClock(): ClockPort {
   return { now: () => Date.now(), after, random: () => Math.random() };
 }

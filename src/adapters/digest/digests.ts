@@ -4,19 +4,21 @@ import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/obje
 import type { ContentKeys } from "../../core/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
-/** Bytes of a new key, and the fewest that one may have. */
+/** The size of a new key, and the minimum size of an existing one. */
 const KEY_BYTES = 32;
 const KEY_BYTES_MIN = 16;
-/** Keys of one ring; the newest count. */
+/** Only this many of the newest keys are used. */
 const KEYS_MAX = 16;
-/** Bytes of a digest in text: enough that nobody finds two contents with the same one. */
+/** Digests are truncated to this size, which still rules out accidental collisions. */
 const DIGEST_BYTES = 16;
 
 interface Key {
-  /** Another key has another one, also when a lost ring was made anew. */
+  /**
+   * Includes a fingerprint, so it differs when a lost Secret is recreated with the same key names.
+   */
   readonly id: string;
   readonly bytes: Buffer;
-  /** The higher, the newer. */
+  /** Higher numbers are newer. */
   readonly number: number;
 }
 
@@ -24,8 +26,9 @@ const KEY_NAME = /^k([1-9][0-9]{0,8})$/;
 const FINGERPRINT_BYTES = 4;
 
 /**
- * HMAC-SHA-256 over kind, type and data of a Secret or ConfigMap, each part with its length before it, keys in order: nothing of one
- * part can pass for another, and without the key nobody can try contents.
+ * HMAC-SHA-256 over the kind, type and sorted data of a Secret or ConfigMap. Each part is
+ * length-prefixed, so that parts cannot be confused. The key prevents guessing the contents from a
+ * digest.
  */
 export const contentKeys: ContentKeysPort = {
   open(secret) {
@@ -35,7 +38,7 @@ export const contentKeys: ContentKeysPort = {
   make: () => ({ k1: randomBytes(KEY_BYTES).toString("base64") }),
 };
 
-/** The keys of a ring, the newest first: `k2` before `k1`. What is no key is left out. */
+/** The valid keys of the Secret, newest first: `k2` before `k1`. */
 function readKeys(secret: JsonObject): readonly Key[] {
   return Object.entries(objectAt(secret, "data") ?? {})
     .flatMap(([name, value]): Key[] => {
@@ -59,7 +62,7 @@ function fingerprint(bytes: Buffer): string {
 class HeldKeys implements ContentKeys {
   readonly #newest: Key;
   readonly #older: readonly Key[];
-  /** By object, digests under the newest key: most contents stay as they are. */
+  /** Caches each object's digest under the newest key, since contents rarely change. */
   readonly #digest = memoize((source: JsonObject) => digestUnder(this.#newest, source));
 
   constructor(newest: Key, older: readonly Key[]) {
@@ -94,7 +97,7 @@ function digestUnder({ id, bytes }: Key, source: JsonObject): string {
   return `${id}.${hmac.digest().subarray(0, DIGEST_BYTES).toString("hex")}`;
 }
 
-/** What counts: metadata does not. A ConfigMap's text and bytes are two maps of their own. */
+/** The hashed parts. Metadata is left out, and `data` is kept apart from `binaryData`. */
 function partsOf(source: JsonObject): readonly Buffer[] {
   const kind = textAt(source, "kind") ?? "";
   const encoding = kind === "Secret" ? "base64" : "utf8";
@@ -119,7 +122,7 @@ function entriesOf(data: unknown, encoding: "base64" | "utf8"): readonly Buffer[
   ];
 }
 
-/** What the core and the agent hash with. */
+/** The hash functions that `core` and `agent` receive. */
 export const digests = {
   contentKeys,
   digest: sha256Hex,

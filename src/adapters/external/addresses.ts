@@ -2,8 +2,9 @@ import { BlockList, isIP } from "node:net";
 import type { ExternalHost } from "../../core/config/agent-config.ts";
 
 /**
- * Where no name may lead: this host, loopback, link-local (the metadata services of clouds), what is no single host, and
- * the same wrapped into IPv6 (compatible, NAT64 and 6to4; mapped ones the list sees by itself).
+ * Addresses that a host name must not resolve to: unspecified, loopback, link-local (cloud metadata
+ * services), multicast and reserved, and their IPv6 wrappings (compatible, NAT64, 6to4).
+ * `BlockList` handles IPv4-mapped addresses itself.
  *
  * @see https://www.iana.org/assignments/iana-ipv4-special-registry
  * @see https://www.iana.org/assignments/iana-ipv6-special-registry
@@ -27,25 +28,24 @@ const FORBIDDEN = blockListOf([
   "ff00::/8",
 ]);
 
-/** Whether a name that leads to this address may not be asked. */
 export function isForbiddenAddress(address: string): boolean {
   return isInList(FORBIDDEN, address);
 }
 
-/** Whether it is one of these addresses, in whatever spelling. */
+/** Compares by value, so that different notations of one address match. */
 export function isOneOf(address: string, addresses: readonly string[]): boolean {
   const list = new BlockList();
   for (const each of addresses) list.addAddress(each, familyOf(each));
   return isInList(list, address);
 }
 
-/** Whether the configuration lists the host of a URL, as it is written there or in another spelling of the same address. */
+/** Whether the allow list has the URL's host, in any notation. */
 export function isAllowedHost(url: URL, allow: readonly ExternalHost[]): boolean {
   const port = url.port === "" ? 443 : Number(url.port);
   return allow.some((each) => canonical(each.host) === hostOf(url) && (each.port ?? port) === port);
 }
 
-/** The host of a URL as DNS and sockets take it: no brackets, no dot at its end. */
+/** The URL's host without IPv6 brackets or a trailing dot. */
 export function hostOf(url: URL): string {
   return url.hostname.replace(/^\[(.*)\]$/, "$1").replace(/\.$/, "");
 }

@@ -16,19 +16,24 @@ import { hostOf, isAllowedHost, isForbiddenAddress, isOneOf } from "./addresses.
 import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
 
 export interface ExternalOptions {
-  /** URL of the API server, to which no name may lead. @throws {ClusterError} */
+  /**
+   * The API server's URL. A target's name must not resolve to its address. @throws {ClusterError}
+   */
   readonly findServer: () => Promise<string>;
-  /** Looking up, connecting and answering together. */
+  /** Covers DNS, connecting and the response together. */
   readonly timeoutMs?: number;
-  /** The addresses of a name. */
+  /** Replaces the DNS lookup in tests. */
   readonly resolve?: (host: string) => Promise<readonly PinnedAddress[]>;
 }
 
 const TIMEOUT_MS = 5_000;
-/** Of one name, tried one after the other. */
+/** At most this many addresses of a host name are tried. */
 const ADDRESSES_MAX = 8;
 
-/** Asks targets outside the cluster over HTTPS. Only a version or a fixed reason leaves it, never a word of a Secret or an answer. */
+/**
+ * Queries the versions of targets outside the cluster over HTTPS. Results hold only a version or an
+ * error code, never text from the Secret or the response.
+ */
 export function createExternal(options: ExternalOptions): ExternalPort {
   return {
     async ask(question) {
@@ -64,8 +69,9 @@ async function askOnce(
 }
 
 /**
- * Where the connection may go; `undefined` when one of the addresses is refused. An address that the configuration
- * itself writes out was chosen by a person; a name belongs to whoever runs its DNS.
+ * The addresses to connect to, or `undefined` if any is forbidden. A literal IP address is trusted,
+ * because the allow list names it. A host name is checked, because its DNS may be controlled by a
+ * third party.
  */
 async function findAddresses(
   { url }: TargetAccess,
@@ -87,7 +93,7 @@ async function findAddresses(
   return isRefused ? undefined : found.slice(0, ADDRESSES_MAX);
 }
 
-/** A name server that is silent is waited for no longer than everything else. */
+/** A DNS lookup cannot be aborted, so this stops waiting for it. */
 async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return await new Promise<Value>((resolve, reject) => {
     function end(): void {
@@ -106,7 +112,10 @@ const FAULT_OF_STATUS: Readonly<Record<number, ExternalFault>> = {
   403: "forbidden",
 };
 
-/** One GET over a connection of its own, to addresses that were checked; no redirects, no proxy. Throws what undici throws. */
+/**
+ * Sends one GET to the checked addresses, on its own connection, without redirects or a proxy.
+ * Throws undici's errors.
+ */
 export async function fetchVersion(
   access: TargetAccess,
   endpoint: EndpointEntry,
@@ -125,7 +134,7 @@ export async function fetchVersion(
     });
     return await readAnswer(response, endpoint);
   } finally {
-    // Not waited for: what is still on its way is of no interest.
+    // Not awaited: the rest of the response is not needed.
     void client.close();
   }
 }
@@ -154,7 +163,9 @@ const NOT_RESOLVED = /^(?:ENOTFOUND|EAI_.*|ENODATA|ESERVFAIL|EREFUSED)$/;
 const TLS_FAILED = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL|^ERR_OSSL|^HOSTNAME_MISMATCH$/;
 const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
 
-/** Why no answer came, by what Node and undici call it; `undefined` for anything else, which then is a defect. */
+/**
+ * Maps a network error of Node or undici to its code. Returns `undefined` for an internal error.
+ */
 export function nameFault(error: unknown): ExternalFault | undefined {
   if (isAbort(error)) return "timed-out";
   const code = codeOf(error);
@@ -165,19 +176,24 @@ export function nameFault(error: unknown): ExternalFault | undefined {
   return NOT_CONNECTED.test(code) || hasErrno(error) ? "not-connected" : undefined;
 }
 
-/** Our own time-out, or the end of the agent. */
+/** True for our own timeout, and for shutdown. */
 function isAbort(error: unknown): boolean {
   return error instanceof Error && (error.name === "TimeoutError" || error.name === "AbortError");
 }
 
-/** Whether the operating system said no, in whatever word: to the socket, or to one more of them. */
+/**
+ * Whether the error or one of its causes comes from a system call, such as running out of sockets.
+ */
 function hasErrno(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.some(hasErrno);
   if (!(error instanceof Error)) return false;
   return ("errno" in error && typeof error.errno === "number") || hasErrno(error.cause);
 }
 
-/** The code of the innermost cause that has one; of several addresses that failed the first says why. */
+/**
+ * The error's code, or else that of its cause. If several addresses failed, the first one's is
+ * used.
+ */
 function codeOf(error: unknown): string | undefined {
   if (error instanceof AggregateError) return codeOf(error.errors[0]);
   if (!(error instanceof Error)) return undefined;

@@ -3,11 +3,11 @@ import { type JsonObject, textAt } from "../../core/object/json.ts";
 import type { ExternalFault } from "../../core/rollout/versions/external.ts";
 import { errorCode } from "../files/errors.ts";
 
-/** How to reach a target outside the cluster. Never logged, never part of an answer. */
+/** Holds credentials, so it must never be logged or returned. */
 export interface TargetAccess {
   readonly url: URL;
   readonly authorization: string;
-  /** PEM; `undefined`: the usual roots. */
+  /** PEM. If unset, Node's root certificates are used. */
   readonly ca: string | undefined;
 }
 
@@ -17,7 +17,7 @@ type ReadAccess =
 
 const URL_LENGTH_MAX = 2_048;
 
-/** Any printable ASCII: what a header can carry. */
+/** Printable ASCII, which is safe in a header. */
 const HEADER_TEXT = /^[\x21-\x7e]{1,4096}$/;
 
 /**
@@ -38,7 +38,7 @@ export function readTargetSecret(secret: JsonObject): ReadAccess {
   return { ok: true, access: { url: parsed, authorization, ca } };
 }
 
-/** The value of a key; an empty one is none. */
+/** The decoded value of a key. An empty value counts as missing. */
 function keyOf(secret: JsonObject, key: string): string | undefined {
   const text = Buffer.from(textAt(secret, "data", key) ?? "", "base64").toString("utf8");
   return text === "" ? undefined : text;
@@ -65,7 +65,7 @@ function isCertificate(pem: string): boolean {
   try {
     return new X509Certificate(pem).subject !== undefined;
   } catch (error) {
-    // Whatever OpenSSL finds wrong with it: it was given, and it is of no use.
+    // Any OpenSSL error means that the certificate is unusable.
     if (errorCode(error) === undefined) throw error;
     return false;
   }

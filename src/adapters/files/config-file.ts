@@ -6,7 +6,7 @@ import { decodeText } from "../../core/manifest/files/text-encoding.ts";
 import { explainUnreadable } from "../../core/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
-/** Writes a new configuration file. An existing file is a problem. */
+/** Writes a new configuration file. An existing file is reported, not overwritten. */
 export async function createConfigFile(path: string, text: string): Promise<readonly Problem[]> {
   try {
     await writeFile(path, text, { flag: "wx" });
@@ -21,7 +21,7 @@ export async function createConfigFile(path: string, text: string): Promise<read
   }
 }
 
-/** The text of the configuration file, `undefined` when there is no such file; a problem when it cannot be read. */
+/** The text of the configuration file, or `undefined` if it does not exist. */
 export async function readConfigFile(path: string): Promise<Parsed<string | undefined>> {
   try {
     return { ok: true, value: decodeText(await readFile(path)).text };
@@ -34,16 +34,18 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
   }
 }
 
-/** How often the file is looked at, in milliseconds. Kubernetes swaps a mounted file by a link, which no file watch follows. */
+/**
+ * The file is polled, because Kubernetes updates a mounted file by swapping a symlink, which a file
+ * watch misses.
+ */
 const LOOK_MS = 2_000;
 
 /**
- * Has the file taken at the first look, whatever was read before, and whenever it may have another content; again at each look
- * while it was not taken.
+ * Calls `reload` on the first poll and whenever the file may have changed, and again on each poll
+ * until it succeeds. Calls never overlap.
  *
- * @param take Whether it was taken. One call at a time.
- * @param lookMs Tests hand in a shorter one.
- * @returns the stop function.
+ * @param reload Returns whether the file was loaded.
+ * @returns a function that stops polling.
  */
 export function watchText(
   path: string,
@@ -64,13 +66,13 @@ export function watchText(
   return () => ended.abort();
 }
 
-/** Another one when the content may be another. */
+/** Changes whenever the file's content may have changed. */
 async function markOf(path: string): Promise<string> {
   try {
     const { mtimeMs, ino, size } = await stat(path);
     return [mtimeMs, ino, size].join(" ");
   } catch {
-    // Reading it will say what is wrong.
+    // The reload reports the error.
     return "unreadable";
   }
 }

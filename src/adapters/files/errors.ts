@@ -1,6 +1,6 @@
 import { SourceError } from "../../core/base/errors.ts";
 
-/** What the system says when a folder cannot be written, whatever the program does. */
+/** File system errors that come from the environment, not from a bug. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ["EACCES", "permission denied"],
   ["EPERM", "permission denied"],
@@ -23,9 +23,8 @@ export function errorCode(error: unknown): string | undefined {
 }
 
 /**
- * What the system answered on the work folder, as a refusal; anything unknown comes back as it is.
- *
- * @param folder In the agent's work folder.
+ * Turns a file system error in the work folder into a `SourceError`. Other errors are returned
+ * unchanged.
  */
 export function translateFileError(error: unknown, folder: string): unknown {
   if (!(error instanceof Error) || !("code" in error)) return error;
@@ -35,7 +34,7 @@ export function translateFileError(error: unknown, folder: string): unknown {
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
 }
 
-/** A folder in a file system that holds none but its own, such as `/proc`. */
+/** A virtual file system such as `/proc` fails `mkdir` with ENOENT. */
 function isUnmakeable(error: Error & { readonly code: unknown }): boolean {
   return error.code === "ENOENT" && "syscall" in error && error.syscall === "mkdir";
 }

@@ -147,7 +147,7 @@ const MIB = 1024 * 1024;
 const FILE_BYTES_MAX: number = 128 * MIB;
 const EDITABLE_BYTES_MAX = 4 * MIB;
 
-/** @throws {SourceError} `too-large` over the limit. */
+/** @throws {SourceError} `too-large` */
 export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_MAX): void {
   if (sizeBytes <= bytesMax) return;
   throw new SourceError("too-large", `the file is larger than ${bytesMax / MIB} MiB`);
@@ -190,10 +190,10 @@ export function findWorkTree(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
 }
 
-/** Git's object ids; those of a folder's files are longer. */
+/** The length of a Git object id. The ids of a folder's files are longer. */
 const GIT_ID_LENGTH = 40;
 
-/** A folder of the working tree in place of the branch's tip; what earlier commits said is still the source's to tell. */
+/** Uses a working-tree folder as the branch's tip. Earlier commits are still read from `source`. */
 export function layFolderOver(source: SourcePort, folder: SourcePort): SourcePort {
   function sideOf(id: string): SourcePort {
     return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;

@@ -5,9 +5,7 @@ import { explainUnreadable } from "../../core/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**
- * The absolute path of a folder that a person named; a problem when there is none.
- *
- * @param written As typed, relative to the working directory.
+ * Resolves a folder from the command line against the working directory, and checks that it exists.
  */
 export async function findFolder(written: string): Promise<Parsed<string>> {
   const path = resolve(written);
@@ -22,7 +20,7 @@ export async function findFolder(written: string): Promise<Parsed<string>> {
   return { ok: false, problems: [{ where: written, what: "it is a file", expected }] };
 }
 
-/** A path as a person would type it in that folder: relative when it lies below, else whole. */
+/** A path for display: relative if it is inside `folder`, otherwise absolute. */
 export function typedPath(path: string, folder: string): string {
   const below = relative(folder, path);
   return below.startsWith("..") || isAbsolute(below) ? path : below;

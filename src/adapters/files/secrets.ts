@@ -9,13 +9,16 @@ import { errorCode } from "./errors.ts";
 
 const TOKEN_BYTES_MAX = 64 * 1024;
 
-/** A token or another secret in a file, trimmed; the file is read again when its time or size changes, so that rotated tokens are taken. */
+/**
+ * A secret in a file, trimmed. The file is read again when it changes, so that rotated tokens take
+ * effect.
+ */
 export class TokenFile {
   readonly #path: string;
   readonly #what: string;
   #seen = { mark: "", token: "" };
 
-  /** @param what How messages call it. */
+  /** @param what Names the file in error messages. */
   constructor(path: string, what = "the token file") {
     this.#path = path;
     this.#what = what;
@@ -66,17 +69,17 @@ export async function readKeyFile(
 }
 
 /**
- * Reads the secret of hooks: from a file each time that it changes, or the value of a variable; `undefined` without hooks.
- * The function throws `SourceError` when there is no secret.
+ * Returns a reader for the webhook secret, from a file or a variable, or `undefined` if webhooks
+ * are not configured. The reader throws `SourceError` if the secret is missing.
  */
 export function openHookSecret(
   hooks: HooksConfig | undefined,
   from: {
     /** The folder of the config file. */
     readonly configFolder: string;
-    /** The value of a variable. */
+    /** Reads an environment variable. */
     readonly read: (variable: string) => string | undefined;
-    /** From now on no log line shows it. */
+    /** Hides the secret in all later log lines. */
     readonly mask: (secret: string) => void;
   },
 ): (() => Promise<string>) | undefined {

@@ -5,9 +5,9 @@ import { SourceError } from "../../core/base/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**
- * Makes a folder of this process alone where the machine keeps what may be lost, readable by this user only.
+ * Creates a temporary folder that only this user can read.
  *
- * @throws {SourceError} `no-work-folder` when nothing can be made there.
+ * @throws {SourceError} `no-work-folder`
  */
 export async function makeTemporaryFolder(prefix: string): Promise<string> {
   return await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 
-/** The version of this program, as its package says. */
+/** Lockstep's version, from `package.json`. */
 export async function readVersion(): Promise<string> {
   const text = await readFile(new URL("../../../package.json", import.meta.url), "utf8");
   const found = /"version": "([^"]+)"/.exec(text);

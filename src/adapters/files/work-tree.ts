@@ -8,8 +8,8 @@ import { FolderSource } from "./folder-source.ts";
 import { findFolder, typedPath } from "./paths.ts";
 
 /**
- * The files of a working tree: of the folder that a person typed, else of the first source that is a folder with checked-out files
- * (not a bare repository), else of the working directory.
+ * Chooses the working tree: the folder on the command line, else the first source that is a local
+ * checkout, else the working directory.
  */
 export async function chooseWorkTree(
   stacks: readonly StackConfig[],
@@ -37,10 +37,12 @@ function ignoreMissing(error: unknown): undefined {
   throw error;
 }
 
-/** Files larger than 4 MiB are no manifests. */
+/** Larger files are not treated as manifests. */
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The files below a folder. A way through a link is none: it may lead anywhere. */
+/**
+ * Paths that go through a symlink are treated as missing, since they may lead outside the folder.
+ */
 function openWorkTree(root: string, folder: string): WorkTreePort {
   return {
     folder,
@@ -64,6 +66,6 @@ async function readText(root: string, path: string): Promise<string | undefined>
   if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined;
   const bytes = await readFile(target);
   const text = bytes.toString("utf8");
-  // What is no UTF-8 would not be written back as it was.
+  // A file that is not valid UTF-8 could not be written back unchanged.
   return Buffer.from(text, "utf8").equals(bytes) ? text : undefined;
 }

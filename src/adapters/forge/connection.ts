@@ -19,7 +19,7 @@ import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { type ForgeAccess, ForgeHttp, type ForgeHttpLimits } from "./http.ts";
 import { PreviewApi } from "./previews.ts";
 
-/** What main hands in. Nothing here reads the environment. */
+/** Passed in by `main.ts`. This adapter never reads the environment. */
 export interface ForgeSurroundings extends NetworkSettings {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
@@ -43,7 +43,7 @@ const FORGES = {
   gitlab: { create: createGitLabForge, headersOf: gitLabHeaders },
 } as const;
 
-/** The forge of a stack's pull request; nothing is requested yet. */
+/** Opens the forge of a stack's pull request. Sends no request. */
 export function openForge(
   config: PullRequestConfig,
   surroundings: ForgeSurroundings,
@@ -55,7 +55,7 @@ export function openForge(
   return { ...create(http, { api, repository }), previews: new PreviewApi(http, config) };
 }
 
-/** Nothing is read or requested yet. */
+/** Reads no file and sends no request. */
 export function openGitHubApp(config: GitHubAppConfig, surroundings: ForgeSurroundings): GitHubApp {
   const privateKeyFile = resolve(surroundings.configFolder, config.privateKeyFile);
   return new GitHubApp({ ...accessOf(config, surroundings), appId: config.appId, privateKeyFile });
@@ -102,10 +102,12 @@ function tokenReader(
 }
 
 /**
- * Where a stack's pull request is opened; `undefined` without one in its config. Nothing is requested yet.
+ * The forge and branch for a stack's pull request, or `undefined` if none is configured. Sends no
+ * request.
  *
- * @param surroundings `forgeToken`: the value of the variable that `reports.pullRequest.tokenEnv` names.
- * @throws {SourceError} `unsupported` for a source that takes no pull request.
+ * @param options `forgeToken` is the value of the variable that `reports.pullRequest.tokenEnv`
+ * names.
+ * @throws {SourceError} `unsupported` for a local source.
  */
 export function openOffers(
   { source, reports }: Pick<StackConfig, "source" | "reports">,

@@ -7,19 +7,19 @@ import { maskCredentials } from "../http/credential-mask.ts";
 export interface AnswerHead {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** The forge's own words about it, masked and short; empty when there are none. */
+  /** The forge's error message, masked and truncated. May be empty. */
   readonly said: string;
 }
 
 interface RefusedQuestion {
   readonly api: string;
   readonly repository: string;
-  /** Follows "may not". */
+  /** Completes "cannot …" in error messages. */
   readonly action: string;
   readonly nowMs: number;
 }
 
-/** An answer that is no success, as a refusal that says what to do. */
+/** Turns a non-2xx response into an error with advice. */
 export function translateForgeRefusal(answer: AnswerHead, question: RefusedQuestion): ForgeError {
   const { status, said } = answer;
   const where = `${question.api}: ${question.repository}`;
@@ -81,7 +81,7 @@ function describe(
   }
 }
 
-/** Only where to: the rest of a redirect's target can hold anything. */
+/** Shows only the target's origin, because its path and query may hold secrets. */
 function describeRedirect(
   headers: Readonly<Record<string, string>>,
   { api, quoted }: { readonly api: string; readonly quoted: string },
@@ -98,9 +98,12 @@ const DAY_MS = 86_400_000;
 const EPOCH_SECONDS_MIN = 1_000_000_000;
 
 /**
- * When a forge wants to be asked again; `undefined` when the answer is not about too many requests. Times count from the
- * server's own clock, and lie between a second and a day ahead. Without a time it is a minute, as GitHub asks.
- * @see https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api#exceeding-the-rate-limit
+ * When to retry, or `undefined` if the response is not a rate limit. The wait is measured on the
+ * server's clock, and clamped to between a second and a day. It defaults to a minute, as GitHub
+ * recommends.
+ *
+ * @see
+ * https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api#exceeding-the-rate-limit
  * @see https://docs.gitlab.com/administration/settings/user_and_ip_rate_limits/#response-headers
  */
 function readRetryTime(answer: AnswerHead, nowMs: number): number | undefined {
@@ -109,7 +112,7 @@ function readRetryTime(answer: AnswerHead, nowMs: number): number | undefined {
   return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
 }
 
-/** GitHub says it with 403, too. */
+/** GitHub also uses 403 for rate limits. */
 function isLimited({ status, headers, said }: AnswerHead): boolean {
   if (status === 429) return true;
   if (status === 503) return headers["retry-after"] !== undefined;
@@ -126,7 +129,7 @@ function waitOf({ headers }: AnswerHead, nowMs: number): number {
   return waitForAfter(headers, serverMs) ?? waitForReset(headers, serverMs) ?? MINUTE_MS;
 }
 
-/** Seconds, or a date. */
+/** `Retry-After` holds seconds or a date. */
 function waitForAfter(headers: AnswerHead["headers"], serverMs: number): number | undefined {
   const after = headers["retry-after"] ?? "";
   if (/^\d{1,9}$/.test(after)) return Number(after) * 1_000;
@@ -134,7 +137,7 @@ function waitForAfter(headers: AnswerHead["headers"], serverMs: number): number 
   return Number.isNaN(afterMs) ? undefined : afterMs - serverMs;
 }
 
-/** Counts only when nothing is left: GitHub names the end of the hour in every answer. */
+/** Applies only when no requests remain, because GitHub sends the reset time in every response. */
 function waitForReset(headers: AnswerHead["headers"], serverMs: number): number | undefined {
   const left = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
   const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";
@@ -146,8 +149,9 @@ function waitForReset(headers: AnswerHead["headers"], serverMs: number): number 
 const LENGTH_MAX = 200;
 
 /**
- * What a forge says about a refusal, fit for a sentence: GitHub's `message` and `errors`, Gitea's `message`, GitLab's `message`
- * (a text, a list, or lists by field), `error` and `error_description`. Without credentials, in one line, shortened.
+ * The forge's error message as one short line without credentials. It reads GitHub's `message` and
+ * `errors`, Gitea's `message`, and GitLab's `message` (a string, a list, or lists by field),
+ * `error` and `error_description`.
  */
 export function quoteForge(json: Json | undefined, secrets: readonly string[]): string {
   const said = [...messagesOf(json), ...errorsOf(json)].join("; ");

@@ -5,13 +5,11 @@ import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
 import { createReposForge } from "./repos-api.ts";
 
-/** Of labels that we create. */
 const LABEL_COLOR = "#0e8a16";
 
-/** Of labels: what the server gives at most, unless it is told otherwise. */
+/** Gitea's default maximum page size. */
 const LABELS_PER_PAGE = 50;
 
-/** The headers of a request to Gitea or Forgejo. */
 export function giteaHeaders(token: string): Readonly<Record<string, string>> {
   return { authorization: `token ${token}` };
 }
@@ -26,7 +24,7 @@ export function createGiteaForge(
     http,
     api: at.api,
     root,
-    // The database takes longer bodies; this is a bound of our own.
+    // Gitea accepts longer bodies; the body limit is our own.
     limits: { title: 255, body: 262_144, description: 255 },
     between: "src/branch",
     find: async (wanted, read) => await find({ http, root, read }, wanted),
@@ -50,8 +48,8 @@ interface Finding {
 const LOOKING = { method: "GET", action: "list pull requests" } as const;
 
 /**
- * Lists have no filter for the branch that is merged. Most often nothing is open and nothing was: two more questions say so;
- * which of several the first one would give is not defined, so the closed ones are listed only when there is one at all.
+ * Gitea cannot filter a list by head branch. The lookup by branch pair is cheap, but returns an
+ * arbitrary match, so it only decides whether the closed pull requests are worth listing.
  */
 async function find(at: Finding, wanted: WantedPullRequest): Promise<PullRequest | undefined> {
   const { head, base, known = 0 } = wanted;
@@ -79,7 +77,7 @@ async function findIn(
   );
 }
 
-/** `below`: its number, or its branches. */
+/** @param selector A pull request's number, or `base/head`. */
 async function findOne(
   below: string,
   { http, root, read }: Finding,
@@ -92,7 +90,10 @@ async function findOne(
   return isFrom(json, head) ? read(json) : undefined;
 }
 
-/** `label` is the branch's name, also when the branch is gone; `ref` is not. A fork's branch may have the same name. */
+/**
+ * Compares `label`, which unlike `ref` keeps the branch's name after the branch is deleted.
+ * Excludes forks, whose branches may have the same name.
+ */
 function isFrom(json: Json, head: string): boolean {
   return (
     textAt(json, "head", "label") === head &&

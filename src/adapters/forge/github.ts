@@ -8,7 +8,6 @@ import { createReposForge } from "./repos-api.ts";
 /** @see https://docs.github.com/en/rest/about-the-rest-api/api-versions */
 const API_VERSION = "2022-11-28";
 
-/** The headers of a request to GitHub. */
 export function gitHubHeaders(token: string): Readonly<Record<string, string>> {
   return {
     accept: "application/vnd.github+json",
@@ -39,17 +38,17 @@ export function createGitHubForge(
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
       const list = { path: `${root}/pulls?${query.toString()}`, action: "list pull requests" };
-      // The filter is dropped where it makes no sense to the server, and then all are there.
+      // GitHub ignores a `head` filter that it cannot resolve, and then lists everything.
       return await searchPullRequests(http, list, wanted, (page) =>
         page.filter((each) => isFrom(each, wanted.head)).map(read),
       );
     },
-    // Names; what does not exist is created.
+    // GitHub takes label names, and creates missing labels.
     chooseLabels: async (names) => await Promise.resolve(names),
   });
 }
 
-/** A fork's branch may have the same name. */
+/** Excludes forks, whose branches may have the same name. */
 function isFrom(json: Json, head: string): boolean {
   return (
     textAt(json, "head", "ref") === head &&

@@ -26,10 +26,10 @@ interface Project {
 
 const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 
-/** What GitLab says of a second open merge request between the same branches. */
+/** GitLab's status for a second open merge request between the same branches. */
 const DUPLICATE = 409;
 
-/** `locked`: it is being merged this moment. */
+/** `locked` means that a merge is in progress. */
 const STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
   ["opened", "open"],
   ["locked", "open"],
@@ -44,7 +44,7 @@ const STATUS_NAMES = {
   superseded: "canceled",
 };
 
-/** The headers of a request to GitLab; access tokens of users, projects and groups, and those of OAuth. */
+/** Works for personal, project, group and OAuth tokens. */
 export function gitLabHeaders(token: string): Readonly<Record<string, string>> {
   return { authorization: `Bearer ${token}` };
 }
@@ -76,7 +76,7 @@ export function createGitLabForge(
       await http.ask({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
-        // Created where they do not exist.
+        // GitLab creates missing labels.
         body: { add_labels: labels.join(",") },
         action: `label merge request ${number}`,
       });
@@ -125,7 +125,7 @@ async function closePullRequest({ http, api, root }: Project, number: number): P
   const path = `${root}/merge_requests/${number}`;
   const action = `close merge request ${number}`;
   const present = await http.ask({ method: "GET", path, action });
-  // Of a closed one the server would say nothing, of a merged one this or that, by version.
+  // Check the state first: the response to closing a merged request varies by GitLab version.
   if (readPullRequest(present, parse, api).state !== "open") return;
   await http.ask({ method: "PUT", path, body: { state_event: "close" }, action });
 }
@@ -148,7 +148,7 @@ async function find(
   );
 }
 
-/** A fork's branch may have the same name. */
+/** Excludes forks, whose branches may have the same name. */
 function isFrom(json: Json, head: string): boolean {
   return (
     textAt(json, "source_branch") === head &&
@@ -177,7 +177,7 @@ async function setCommitStatus(
   };
   const answer = await http.send(question);
   if (answer.status === 400 && state === "pending") {
-    // GitLab has no way from pending to pending: it is what it should be.
+    // GitLab rejects a transition from pending to pending, which is harmless.
     if ((await findStatus({ http, api, root }, commit, context))?.state === "pending") return;
   }
   http.expect(answer, question);
@@ -195,7 +195,7 @@ async function findStatus(
   for await (const page of readPages(http, { path, action })) {
     found.push(...page.filter((each) => textAt(each, "name") === context));
   }
-  // Each pipeline of the commit may have one.
+  // Each pipeline of the commit may have its own status.
   const [newest] = found.toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0));
   return newest === undefined ? undefined : readCommitStatus(newest);
 }
@@ -213,8 +213,9 @@ function parse(json: Json): Found {
 }
 
 /**
- * A text in which no line is a command to GitLab: `/merge` and the like at the start of a line, with the rights of our token.
- * A backslash before it is not shown.
+ * Escapes lines such as `/merge`, which GitLab would run as quick actions with our token's
+ * permissions. The backslash is not rendered.
+ *
  * @see https://docs.gitlab.com/user/project/quick_actions/
  */
 export function escapeQuickActions(text: string): string {

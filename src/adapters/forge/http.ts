@@ -6,19 +6,18 @@ import { translateNetworkError } from "../http/network-errors.ts";
 import type { HttpResponse } from "../http/response.ts";
 import { type AnswerHead, quoteForge, translateForgeRefusal } from "./errors.ts";
 
-/** What one exchange may take. Bytes and milliseconds. */
 export interface ForgeHttpLimits {
   readonly connectTimeoutMs: number;
-  /** The longest silence before and inside an answer. */
+  /** The longest wait for the headers, and between two chunks of the body. */
   readonly silenceTimeoutMs: number;
-  /** One question with its redirects. */
+  /** For one request, including its redirects. */
   readonly timeoutMs: number;
   readonly answerBytesMax: number;
 }
 
 /** How to reach the API of one forge. */
 export interface ForgeAccess extends NetworkSettings {
-  /** Without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly api: string;
   /** For messages. */
   readonly repository: string;
@@ -35,25 +34,25 @@ export interface ForgeAccess extends NetworkSettings {
 
 export interface ForgeQuestion {
   readonly method: "GET" | "POST" | "PATCH" | "PUT";
-  /** Below the API's base, with a slash before it. */
+  /** Relative to the API's base URL, with a leading slash. */
   readonly path: string;
   readonly body?: Json;
-  /** What it is for, in words that follow "may not": `open a pull request`. */
+  /** Completes "cannot …" in error messages: `open a pull request`. */
   readonly action: string;
 }
 
-/** Any answer, refusals too. */
+/** A response with any status. */
 interface ForgeAnswer extends AnswerHead {
-  /** `undefined`: no JSON. */
+  /** `undefined` if the body is not JSON. */
   readonly json: Json | undefined;
 }
 
 const REDIRECTS_MAX = 3;
 
-/** What an HTTP header can carry. */
+/** Printable ASCII, which is safe in a header. */
 const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
-/** JSON over HTTPS to one forge: time-outs, a size cap, own CA, proxy, few redirects inside of the API. Throws `ForgeError` only. */
+/** The JSON API of one forge. Its methods throw `ForgeError`. */
 export class ForgeHttp {
   readonly #access: ForgeAccess;
   readonly #client: HttpClient;
@@ -63,12 +62,12 @@ export class ForgeHttp {
     this.#client = new HttpClient({ ...access, connectTimeoutMs: access.limits.connectTimeoutMs });
   }
 
-  /** The JSON of a 2xx answer. */
+  /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
   async ask(question: ForgeQuestion): Promise<Json> {
     return this.expect(await this.send(question), question);
   }
 
-  /** The JSON of an answer that has to be a 2xx. */
+  /** Returns the JSON of a 2xx response. Throws for any other. */
   expect(answer: ForgeAnswer, question: ForgeQuestion): Json {
     if (answer.status < 200 || answer.status >= 300) throw this.refusalOf(answer, question);
     if (answer.json === undefined) {
@@ -85,7 +84,7 @@ export class ForgeHttp {
     return translateForgeRefusal(answer, { api, repository, action, nowMs: now() });
   }
 
-  /** Any answer; redirects inside of the API are followed. */
+  /** Returns the response whatever its status. Redirects are followed only within the API. */
   async send({ method, path, body }: ForgeQuestion): Promise<ForgeAnswer> {
     const { api, limits, headersOf } = this.#access;
     try {
@@ -143,7 +142,10 @@ export class ForgeHttp {
     );
   }
 
-  /** What network and token file say; anything else is a defect and goes on as it is. */
+  /**
+   * Turns errors of the network, the CA file and the token file into `ForgeError`. Internal errors
+   * pass through.
+   */
   #translate(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     if (error instanceof CaFileError) {
@@ -161,7 +163,7 @@ export class ForgeHttp {
   }
 }
 
-/** The configuration's checks let some IPv6 addresses pass that are none. */
+/** Configuration validation accepts some malformed IPv6 addresses. */
 function parseUrl(text: string): URL {
   if (URL.canParse(text)) return new URL(text);
   throw new ForgeError(
@@ -170,12 +172,12 @@ function parseUrl(text: string): URL {
   );
 }
 
-/** 302 turns a POST into a GET in most clients, so it is followed for GET alone. */
+/** Most clients turn a POST into a GET on 302, so 302 is followed only for GET. */
 const ALL_METHODS = new Set([301, 307, 308]);
 
 /**
- * Where an answer redirects to, if the token may follow: inside of the API, as for a repository that was renamed. Neither
- * another origin nor another part of this one (a page to sign in) gets it.
+ * The redirect's target if it is within the API, as for a renamed repository. The token must not go
+ * to another origin, or to another path such as a login page.
  */
 function chooseRedirect(response: HttpResponse, method: string, api: string): URL | undefined {
   const { status, url } = response;

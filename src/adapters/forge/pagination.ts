@@ -3,7 +3,7 @@ import type { BranchFile } from "../../ports/forge-port.ts";
 import type { ForgeHttp } from "./http.ts";
 
 interface PagedQuestion {
-  /** With a query of its own, to which `page` is added. */
+  /** Must already have a query, to which `page` is added. */
   readonly path: string;
   readonly action: string;
   /** Where the list is, if the response is an object. */
@@ -13,10 +13,12 @@ interface PagedQuestion {
 /** Far more than any list of open pull requests or labels. */
 const PAGES_MAX = 20;
 
-/** Of pull requests: so many with the longest texts that we write are less than one answer may be (`answerBytesMax`). */
+/**
+ * Small enough that a page of pull requests with our longest texts stays below `responseBytesMax`.
+ */
 export const PULL_REQUESTS_PER_PAGE = 30;
 
-/** The pages of a list, as long as the forge says that there is more; at most twenty. */
+/** Yields the pages of a list, up to `PAGES_MAX`. */
 export async function* readPages(
   http: ForgeHttp,
   { path, action, field }: PagedQuestion,
@@ -33,7 +35,7 @@ export async function* readPages(
   }
 }
 
-/** Most lists name the next page; Gitea's labels only count. */
+/** Most lists link to the next page. Gitea's label list only has a total count. */
 function hasMore(headers: Readonly<Record<string, string>>, seen: number): boolean {
   const isNamed = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
   return isNamed || Number(headers["x-total-count"] ?? "0") > seen;
@@ -41,15 +43,15 @@ function hasMore(headers: Readonly<Record<string, string>>, seen: number): boole
 
 interface FilePages {
   readonly http: ForgeHttp;
-  /** Of the repository in the API. */
+  /** The repository's path in the API. */
   readonly root: string;
-  /** The field of its answer that holds its page for people. */
+  /** The response field that holds the repository's web URL. */
   readonly field: "html_url" | "web_url";
-  /** What stands between that page and the branch: `src/branch`. */
+  /** The path between that URL and the branch name: `src/branch`. */
   readonly between: string;
 }
 
-/** Says where people read a file (`ForgePort.findFilePage`); the forge is asked once where its repository is. */
+/** Implements `ForgePort.findFilePage`. The repository's web URL is requested once. */
 export function findFilePages({
   http,
   root,
@@ -68,7 +70,7 @@ export function findFilePages({
   };
 }
 
-/** In Markdown they would end the link. */
+/** Parentheses would end a Markdown link. */
 function escapeBrackets(url: string): string {
   return url.replaceAll("(", "%28").replaceAll(")", "%29");
 }

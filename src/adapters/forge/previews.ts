@@ -8,7 +8,7 @@ import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
-/** Both spellings, as each forge ignores the other one. */
+/** Forges name the page size differently, and each ignores the other name. */
 const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
 
 /**
@@ -110,7 +110,7 @@ export class PreviewApi implements PreviewForge {
     );
   }
 
-  /** A GitHub App, and a Gitea token without `read:user`, may not ask who they are. */
+  /** A GitHub App, and a Gitea token without `read:user`, cannot read their own user. */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
       const question = { method: "GET", path: "/user", action: "read its own user" } as const;

@@ -4,12 +4,15 @@ import type { ForgeLimits, PullRequest, WantedPullRequest } from "../../ports/fo
 import type { ForgeHttp } from "./http.ts";
 import { readPages } from "./pagination.ts";
 
-/** What was found in an answer; a field that has to be there and is not is `undefined`. */
+/** The fields of a response before validation. */
 export type Found = {
   readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
 };
 
-/** A pull request out of a forge's answer. Throws `bad-answer` when it is none. */
+/**
+ * Validates a pull request in a forge's response. Throws `bad-answer` if required fields are
+ * missing.
+ */
 export function readPullRequest(
   json: Json,
   parse: (json: Json) => Found,
@@ -29,11 +32,14 @@ export function readPullRequest(
       `${api}: the response is not a pull request: check reports.pullRequest.forge and reports.pullRequest.api`,
     );
   }
-  // A branch that is gone has no commit, and a body may be null.
+  // A deleted branch has no commit, and the body may be null.
   return { number, url, state, title, base, headCommit: headCommit ?? "", body: body ?? "" };
 }
 
-/** Which of the pull requests from a branch is meant (`ForgePort.findPullRequest`); they come newest first. */
+/**
+ * Picks the match that `ForgePort.findPullRequest` describes from a branch's pull requests, given
+ * newest first.
+ */
 export function choosePullRequest(
   found: readonly PullRequest[],
   { base, known }: Pick<WantedPullRequest, "base" | "known">,
@@ -66,7 +72,7 @@ export async function searchPullRequests(
 
 type Texts = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
 
-/** Throws `too-large` for a text that is longer than the forge takes. */
+/** Throws `too-large` for a text over the forge's limit. */
 export function refuseLongTexts(texts: Texts, limits: ForgeLimits, api: string): void {
   for (const name of ["title", "body", "description"] as const) {
     const { length } = texts[name] ?? "";

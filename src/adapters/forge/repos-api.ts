@@ -12,32 +12,33 @@ import type { ForgeHttp } from "./http.ts";
 import { findFilePages, readPages } from "./pagination.ts";
 import { type Found, readPullRequest, refuseLongTexts } from "./pull-request.ts";
 
-/** What GitHub and Gitea do not have in common. */
+/** The differences between the APIs of GitHub and Gitea. */
 export interface ReposDialect {
   readonly http: ForgeHttp;
   readonly api: string;
   /** `/repos/owner/name` */
   readonly root: string;
   readonly limits: ForgeLimits;
-  /** What stands between the repository's page and the branch in that of a file. */
+  /** The path between the repository's web URL and the branch name, in a file's URL. */
   readonly between: string;
-  /** @param read makes a pull request out of an answer. */
+  /** @param read Parses one pull request. */
   readonly find: (
     wanted: WantedPullRequest,
     read: (json: Json) => PullRequest,
   ) => Promise<PullRequest | undefined>;
-  /** What `labels` of a pull request has to hold for these names. */
+  /** The value of a request's `labels` field: names for GitHub, ids for Gitea. */
   readonly chooseLabels: (names: readonly string[], action: string) => Promise<Json>;
 }
 
-/** Two open pull requests between the same branches: GitHub says 422, Gitea 409. */
+/** A second open pull request between the same branches gets 422 from GitHub and 409 from Gitea. */
 const DUPLICATE_STATUS = new Set([409, 422]);
 
-/** A pull request that is merged cannot be closed: GitHub says 422, Gitea 412. */
+/** Closing a merged pull request gets 422 from GitHub and 412 from Gitea. */
 const NOT_OPEN_STATUS = new Set([409, 412, 422]);
 
 /**
- * The port over the API that GitHub has and Gitea and Forgejo took over.
+ * `ForgePort` for GitHub's API, which Gitea and Forgejo also implement.
+ *
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.gitea.com/api/next/
  */
@@ -153,7 +154,7 @@ function parse(json: Json): Found {
   };
 }
 
-/** A list at GitHub has no `merged`, but the time. */
+/** GitHub's lists have `merged_at`, but no `merged`. */
 function stateOf(json: Json): PullRequest["state"] | undefined {
   const state = textAt(json, "state");
   if (state === "open") return "open";

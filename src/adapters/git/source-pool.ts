@@ -32,10 +32,10 @@ export class SourcePool {
   }
 
   /**
-   * The source that the config names, with another branch, tag or commit of it, or a folder, in place of the branch's tip: for
-   * plans of what is not merged yet. Nothing is read or requested yet.
+   * Opens the source with another ref or a folder in place of the branch's tip, to plan unmerged
+   * changes. Sends no request.
    *
-   * @throws {SourceError} `unsupported` for URLs that are not read.
+   * @throws {SourceError} `unsupported` for an unsupported URL.
    */
   openPreviewed(
     config: SourceConfig,
@@ -96,7 +96,10 @@ class SharedRepository {
     };
   }
 
-  /** Callers share the next request, not the running one, which may have begun before the push that they heard of. */
+  /**
+   * Callers share the next request, not the running one, which may have started before the push
+   * that triggered them.
+   */
   async #findTip(): Promise<string> {
     this.#queuedTip ??= this.#tipQueue(async () => {
       this.#queuedTip = undefined;

@@ -10,14 +10,14 @@ import { CommitVerifier } from "./signing/commit-verifier.ts";
 
 export interface SourceSurroundings extends RepositorySurroundings {
   readonly clock: ClockPort;
-  /** The folder from which the first start makes the repository, when it is the example. */
+  /** The manifests from which the first start creates the repository, if it is the example. */
   readonly madeFrom?: string | undefined;
 }
 
 /**
- * The source that the config names: a remote repository or a folder. Nothing is read or requested yet.
+ * Opens the configured remote or local repository. Sends no request.
  *
- * @throws {SourceError} `unsupported` for URLs that are not read.
+ * @throws {SourceError} `unsupported` for an unsupported URL.
  */
 export function openSource(
   config: SourceConfig,
@@ -37,7 +37,7 @@ export function openSource(
   return new RemoteRepository({ clone, verifier, path });
 }
 
-/** What a stack's repository is opened with: each stack has a work folder of its own. */
+/** Completes the options for a stack's repository. Each stack has its own work folder. */
 export function chooseSurroundings(
   of: { readonly config: AgentConfig; readonly stack: StackConfig; readonly configFolder: string },
   outside: Omit<SourceSurroundings, "workDir" | "configFolder" | "madeFrom">,
@@ -48,12 +48,15 @@ export function chooseSurroundings(
   return { ...outside, workDir, configFolder, madeFrom };
 }
 
-/** Whether a stack's source is the example repository: `made` just now, `there` from an earlier start, or another one. */
+/**
+ * `made`: the example repository was just created. `there`: it already existed. `other`: the source
+ * is not the example.
+ */
 type Example = "made" | "there" | "other";
 
 /**
- * Makes the example repository from the folder `manifests-example` beside the config, when a stack's source lies in the work
- * folder and is not there yet, so that a first start shows something.
+ * Creates the example repository from `manifests-example` beside the configuration, if the stack's
+ * source is a missing folder inside the work folder.
  */
 export async function seedExample(
   config: AgentConfig,
@@ -66,7 +69,10 @@ export async function seedExample(
   return isMade ? "made" : "there";
 }
 
-/** The example's repository and what it is made from, each of which may not be there; `undefined` for any other source. */
+/**
+ * The paths of the example repository and its manifests, which may not exist. `undefined` for any
+ * other source.
+ */
 function locateExample(
   config: AgentConfig,
   stack: StackConfig,

@@ -4,8 +4,8 @@ const MASK = "***";
 const SECRET_LENGTH_MIN = 4;
 
 /**
- * The text without credentials: what stands before `@` in a URL, tokens in query strings and `Authorization` values,
- * and each of the secrets in plain, URL-encoded and base64 form. Rather masks too much than too little.
+ * Masks user info in URLs, tokens in query strings and `Authorization` values, and each given
+ * secret in plain, URL-encoded and base64 form. It errs on the side of masking too much.
  */
 export function maskCredentials(text: string, secrets: readonly string[] = []): string {
   return secrets

@@ -27,13 +27,13 @@ const TIMED_OUT = new Set([
   "UND_ERR_BODY_TIMEOUT",
 ]);
 
-/** OpenSSL's names for a certificate that does not check out, as Node passes them on. */
+/** OpenSSL's codes for a certificate or TLS failure. */
 const CERTIFICATE = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL/;
 
 /**
- * What undici or the socket reported, as a refusal; `undefined` for anything else, which then is a defect.
+ * Translates a network error of undici or Node. Returns `undefined` for an internal error.
  *
- * @param where The repository's URL, without credentials.
+ * @param where The server's URL, without credentials.
  */
 export function translateNetworkError(
   error: unknown,
@@ -94,7 +94,7 @@ function nameOf(error: unknown): string | undefined {
     const inner = error.code === "UND_ERR_SOCKET" ? nameOf(error.cause) : undefined;
     return inner ?? error.code;
   }
-  // Happy eyeballs: every address failed, the first says why.
+  // Every address of the host failed. Report the first error.
   if (error instanceof AggregateError) return nameOf(error.errors[0]);
   return nameOf(error.cause);
 }

@@ -56,7 +56,10 @@ interface KubernetesClusterOptions {
   readonly log: LogPort;
 }
 
-/** A real API server behind `ClusterPort`: raw JSON both ways, refusals translated, kinds from cached discovery. */
+/**
+ * `ClusterPort` for a real API server. It sends and returns raw JSON, translates API errors, and
+ * caches discovery.
+ */
 export class KubernetesCluster implements ClusterPort {
   readonly #client: HttpClient;
   readonly #options: KubernetesClusterOptions;
@@ -107,7 +110,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#discovery.capabilities(isFresh);
   }
 
-  /** What may not be read is `unreadable`; a server that does not answer throws. */
+  /** A forbidden object is `unreadable`. An unreachable server throws. */
   async read(ref: ObjectRef): Promise<Sighting> {
     const kind = await this.#discovery.find(wantedOf(ref));
     if (kind === undefined) return { kind: "not-served" };
@@ -118,7 +121,7 @@ export class KubernetesCluster implements ClusterPort {
       this.#kindsChanged();
       return { kind: "not-served" };
     }
-    // A namespace that is missing holds nothing: the server answers as for a missing object.
+    // This includes objects in a missing namespace.
     if (answer.status === 404) return { kind: "absent" };
     if (refusal.code !== "forbidden") throw refusal;
     return { kind: "unreadable", reason: refusal.message };
@@ -222,7 +225,7 @@ export class KubernetesCluster implements ClusterPort {
       },
     });
     if (servesKinds(ref.id)) this.#kindsChanged();
-    // What is gone already was seen too late: the next look shows it.
+    // The plan was based on a stale observation. A conflict makes the caller plan again.
     if (answer.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
     }
@@ -289,7 +292,10 @@ export class KubernetesCluster implements ClusterPort {
     );
   }
 
-  /** A CRD or APIService came, changed or went: ask again, and look at once for what was missing. */
+  /**
+   * After a CRD or APIService changes, drops the cached discovery and retries the kinds that were
+   * not served.
+   */
   #kindsChanged(): void {
     this.#discovery.invalidate();
     this.#kindFacts.invalidate();

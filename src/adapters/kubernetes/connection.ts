@@ -25,7 +25,7 @@ export interface ConnectOptions {
   readonly manager: string;
   /** The agent's own namespace, where its Leases are. */
   readonly namespace: string;
-  /** Who holds Leases: unique among replicas and restarts. */
+  /** The Lease holder identity, unique across replicas and restarts. */
   readonly holder: string;
   /** `lockstep/<version>`. */
   readonly userAgent: string;
@@ -36,8 +36,8 @@ export interface ConnectOptions {
 }
 
 /**
- * Opens one cluster: the port for objects and the one for Leases, over the same connections. Sends nothing yet; closing
- * the cluster closes both.
+ * Opens the cluster and Lease ports over shared connections. Sends no request. Closing the cluster
+ * closes both.
  */
 export function connectKubernetes(options: ConnectOptions): {
   readonly cluster: ClusterPort;
@@ -45,7 +45,7 @@ export function connectKubernetes(options: ConnectOptions): {
   readonly clusterAs: ClusterInspector["clusterAs"];
   readonly lease: LeasePort;
   readonly inspector: ClusterInspector;
-  /** Where the credentials lead. @throws {ClusterError} */
+  /** The server and context that the credentials select. @throws {ClusterError} */
   readonly findTarget: ClusterInspector["findTarget"];
   /** URL of the API server. @throws {ClusterError} */
   readonly findServer: () => Promise<string>;
@@ -56,7 +56,7 @@ export function connectKubernetes(options: ConnectOptions): {
   const credentials = new CredentialCache(async (signal) => {
     const plugin = { log, signal, host: options.host };
     const loaded = await (pins?.load(source, plugin) ?? loadCredentials(source, plugin));
-    // A kubeconfig may lead to another cluster than a person thinks.
+    // Logged once, because a kubeconfig may select another cluster than the user expects.
     const { server, context } = loaded;
     if (!isNamed) log.info(`using the API server at ${server}`, context ? { context } : {});
     isNamed = true;

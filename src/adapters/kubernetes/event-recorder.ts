@@ -8,12 +8,12 @@ import { sha256Hex } from "../digest/digests.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, HttpClient } from "./http/client.ts";
 
-/** The same thing within this time is one event whose count grows. */
+/** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
-/** What goes on slowly is one series for as long as the server keeps it. */
+/** An event with `isSeries` continues for the server's default Event lifetime. */
 const SLOW_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;
-/** The API's own limit on `note`; one more byte and the event is refused. */
+/** The API's limit on `note`. */
 const NOTE_BYTES_MAX = 1_024;
 
 interface Series {
@@ -36,7 +36,7 @@ export class EventRecorder {
   async record(event: ClusterEvent): Promise<void> {
     const key = seriesKey(event);
     const last = this.#series.get(key);
-    // Calls for one series follow each other, so that none is lost and none makes a second object.
+    // Writes to one series are chained, so that no count is lost and no duplicate is created.
     const next = last === undefined ? this.#create(event) : this.#count(event, last);
     this.#series.set(key, next, { ttl: event.isSeries === true ? SLOW_SERIES_MS : SERIES_MS });
     try {
@@ -60,14 +60,17 @@ export class EventRecorder {
     return { path: own, count: 1 };
   }
 
-  /** A series that goes on has the same name in every run of the agent. */
+  /** With `isSeries`, the name is deterministic, so that the series survives a restart. */
   #endOfName(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);
     const parts = [this.#manager, seriesKey(event)];
     return sha256Hex(JSON.stringify(parts)).slice(0, 18);
   }
 
-  /** An earlier run began the series. Its count is read off a patch, because the right to read events is not asked for. */
+  /**
+   * Continues a series from an earlier run. The count comes from a patch's response, because the
+   * agent has no permission to read Events.
+   */
   async #join(event: ClusterEvent, path: string): Promise<Series> {
     const answer = await this.#patch(path, { lastTimestamp: now() });
     refuse(answer, event);
@@ -83,7 +86,7 @@ export class EventRecorder {
     const count = series.count + 1;
     const body = { count, lastTimestamp: now(), message: messageOf(event) };
     const answer = await this.#patch(series.path, body);
-    // The server forgets events after an hour, or with their namespace.
+    // Events are deleted after an hour, or with their namespace.
     if (answer.status === 404) return this.#create(event);
     refuse(answer, event);
     return { path: series.path, count };
@@ -139,7 +142,7 @@ function refuse(answer: ApiAnswer, event: ClusterEvent): void {
   throw translateRefusal(answer, { what, isSecret: false });
 }
 
-/** Whole characters only: half of one would not be UTF-8. */
+/** Truncates at a character boundary, to keep the text valid UTF-8. */
 function clipBytes(text: string, sizeBytes: number): string {
   if (Buffer.byteLength(text) <= sizeBytes) return text;
   const ellipsis = "…";

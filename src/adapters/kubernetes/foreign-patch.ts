@@ -5,7 +5,11 @@ import { translateRefusal } from "./http/api-errors.ts";
 import { HttpClient } from "./http/client.ts";
 import { resourcePath } from "./resources/paths.ts";
 
-/** Sends the patch over a connection of its own. @throws {ClusterError} when the server refuses it. */
+/**
+ * Patches an object as another field manager, for the demo.
+ *
+ * @throws {ClusterError}
+ */
 export async function patchAs({ kubeconfig, manager, target, patch }: ForeignPatch): Promise<void> {
   const credentials = new CredentialCache(async () =>
     loadCredentials({ kind: "kubeconfig", files: [kubeconfig], context: undefined }),

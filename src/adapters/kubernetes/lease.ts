@@ -7,12 +7,15 @@ import { sha256Hex } from "../digest/digests.ts";
 import { translateRefusal } from "./http/api-errors.ts";
 import type { ApiAnswer, ApiRequest, HttpClient } from "./http/client.ts";
 
-/** How long a Lease is ours without a sign of life. */
+/** The Lease expires this long after its last renewal. */
 const DURATION_SECONDS = 15;
 /** We stop writing this long after the start of our last successful renewal. */
 const RENEW_WITHIN_MS = 8_000;
 
-/** Between a holder's last write and its successor's first: clocks run at the same speed, but writes take time. */
+/**
+ * The gap between a holder's last write and its successor's first, so that writes in flight can
+ * finish.
+ */
 const SAFETY_MARGIN_MS = 5_000;
 
 /**
@@ -32,24 +35,27 @@ const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
 export interface KubernetesLeaseOptions {
   readonly client: HttpClient;
-  /** The agent's own. */
+  /** The agent's own namespace. */
   readonly namespace: string;
-  /** Who we are: unique among all replicas and restarts. */
+  /** Our holder identity, unique across replicas and restarts. */
   readonly holder: string;
   /** Field manager. */
   readonly manager: string;
   readonly clock: ClockPort;
 }
 
-/** The last change of somebody's Lease, on our own clock: other machines' clocks are never compared with ours. */
+/**
+ * When we last saw another holder's Lease change, on our own clock. Clocks of different machines
+ * are never compared.
+ */
 interface Observation {
   readonly record: string;
   readonly atMs: number;
 }
 
 /**
- * One `Lease` (coordination.k8s.io/v1) per name, by the rules of client-go's leader election: guarded by resource
- * version, expired when it did not change, as seen from here, until well after its holder must have stopped writing.
+ * Leader election on `Lease` objects, following client-go. Updates are guarded by resource version.
+ * A Lease expires when we have seen no change for longer than its holder may keep writing.
  *
  * @see https://kubernetes.io/docs/concepts/architecture/leases/
  */
@@ -109,7 +115,7 @@ export class KubernetesLease implements LeasePort {
     this.#last.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
     const answer = await this.#patch(name, lease, { holderIdentity: "", leaseDurationSeconds: 1 });
-    // Gone, or taken by others meanwhile: it is no longer ours, which is what was asked.
+    // A deleted Lease, or one that another replica has taken, needs no release.
     if (answer.status !== 404 && answer.status !== 409) this.#refuse(answer, name);
   }
 
@@ -124,7 +130,7 @@ export class KubernetesLease implements LeasePort {
     throw new ClusterError("conflict", `${this.#what(name)}: too many update conflicts`);
   }
 
-  /** `undefined`: the Lease changed under our hands. */
+  /** Returns `undefined` after a conflict, so that the caller retries. */
   async #tryHold(
     name: string,
     own: JsonObject | undefined,
@@ -236,7 +242,7 @@ export class KubernetesLease implements LeasePort {
     });
   }
 
-  /** Exactly the version that was read. */
+  /** Deletes only the version that was read. */
   async #delete(name: string, lease: JsonObject): Promise<ApiAnswer> {
     const preconditions = { uid: uidOf(lease), resourceVersion: resourceVersionOf(lease) };
     return this.#options.client.send({
@@ -246,7 +252,10 @@ export class KubernetesLease implements LeasePort {
     });
   }
 
-  /** The agent's first write of all is its Lease. Returns `undefined`: look again. */
+  /**
+   * The Lease is the agent's first write, so its namespace may be missing. Returns `undefined`, so
+   * that the caller retries.
+   */
   async #createNamespace(missing: ApiAnswer, lease: string): Promise<undefined> {
     const { namespace } = this.#options;
     const answer = await this.#options.client.send({
@@ -280,7 +289,7 @@ export class KubernetesLease implements LeasePort {
     return `${path}?fieldManager=${encodeURIComponent(this.#options.manager)}`;
   }
 
-  /** `metav1.MicroTime` has exactly six digits; ours are whole milliseconds. */
+  /** `metav1.MicroTime` requires exactly six fractional digits. */
   #microTime(): string {
     return new Date(this.#options.clock.now()).toISOString().replace("Z", "000Z");
   }

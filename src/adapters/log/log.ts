@@ -7,15 +7,17 @@ type LogLevel = "debug" | "info" | "warn" | "error";
 
 export interface LogOptions {
   readonly level: LogLevel;
-  /** `json`: a JSON object a line, for programs. `text`: for a terminal. */
+  /** `json` prints one JSON object per line. `text` is for a terminal. */
   readonly format: "json" | "text";
-  /** Takes a whole line with its end. */
+  /** Receives a whole line, including its newline. */
   readonly write: (line: string) => void;
 }
 
-/** A log that also knows secrets. */
 export interface MaskingLog extends LogPort {
-  /** From now on no line shows these values, nor their URL-encoded and base64 spellings. Under 4 characters nothing is masked. */
+  /**
+   * Masks these values in all later lines, also when URL-encoded or in base64. Values under 4
+   * characters are ignored.
+   */
   maskSecrets(values: readonly string[]): void;
   setFormat(format: LogOptions["format"]): void;
 }
@@ -28,7 +30,7 @@ interface Entry {
 
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** The agent's log. Credentials are masked before a line is made. */
+/** Creates the agent's log. Credentials are masked before a line is formatted. */
 export function createLog(options: LogOptions): MaskingLog {
   const mask = new SecretMask();
   const formats = { json: jsonLines, text: textLines };
@@ -74,7 +76,10 @@ function maskField(value: LogFields[string], mask: SecretMask): LogFields[string
   return typeof value === "object" ? value.map((item) => mask.apply(item)) : value;
 }
 
-/** A log line for a terminal: `12:03:04 warn  The remote is down. stack=shop`. Nothing in it moves the cursor. */
+/**
+ * Formats lines for a terminal: `12:03:04 warn The remote is down. stack=shop`. Control characters
+ * are escaped.
+ */
 function textLines({ write }: LogOptions): (entry: Entry) => void {
   return ({ level, message, fields }) => {
     const time = new Date().toISOString().slice(11, 19);
@@ -90,15 +95,15 @@ function fieldText(value: LogFields[string]): string {
 
 const MASK = "(secret)";
 
-/** Shorter values are words of every text; masking them would hide everything else. */
+/** Shorter values occur in ordinary text, so masking them would make the log unreadable. */
 const SECRET_LENGTH_MIN = 4;
-/** The newest are kept. */
+/** Beyond this, the oldest secrets are forgotten. */
 const SECRETS_MAX = 1000;
 
 /** Hides registered secrets and what looks like credentials. */
 class SecretMask {
   #secrets: readonly string[] = [];
-  /** All spellings of the secrets, the longest first, so that no part of one is left. */
+  /** All encodings of the secrets, longest first, so that none is left partly visible. */
   #spellings: readonly string[] = [];
 
   add(values: readonly string[]): void {
@@ -120,27 +125,27 @@ class SecretMask {
   }
 }
 
-/** As it is, in a URL, in base64, and inside of JSON. */
+/** The secret as plain text, URL-encoded, in base64 and JSON-escaped. */
 function spellingsOf(secret: string): readonly string[] {
   const bytes = Buffer.from(secret, "utf8");
   return [
     secret,
-    // Half a surrogate pair has no spelling in a URL; the bytes hold a replacement character for it.
+    // `encodeURIComponent` throws on a lone surrogate. The round trip through UTF-8 replaces it.
     encodeURIComponent(bytes.toString("utf8")),
     bytes.toString("base64"),
     JSON.stringify(secret).slice(1, -1),
   ];
 }
 
-/** Where log lines go: to a stream, or for a while through somebody who keeps the terminal whole. */
+/** Sends log lines to a stream, or temporarily to a live display that owns the terminal. */
 interface LogOutlet {
-  /** Takes a whole line with its end. */
+  /** Receives a whole line, including its newline. */
   readonly write: (line: string) => void;
   /** Lines go through `print` until the returned function is called. */
   readonly redirect: (print: (line: string) => void) => () => void;
 }
 
-/** @param write Where lines go while nobody wants them. */
+/** @param write Receives the lines while there is no redirect. */
 export function openLogOutlet(write: (line: string) => void): LogOutlet {
   let present = write;
   return {

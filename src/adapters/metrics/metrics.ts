@@ -6,17 +6,16 @@ import type {
   StackHealth,
 } from "../../ports/metrics-port.ts";
 
-/** Metrics that can be scraped. */
 interface ScrapedMetrics extends MetricsPort, HookMetrics, NotificationMetrics {
   /** Sets where the gauges of the running stacks come from. */
   observeStacks(read: () => readonly StackHealth[]): void;
   /** The Prometheus text format. */
   text(): Promise<string>;
-  /** Of `text()`, for the header. */
+  /** The `Content-Type` of `text()`. */
   readonly contentType: string;
 }
 
-/** Counts in a registry of its own, together with those of the process. */
+/** Uses its own registry, which also has the default process metrics. */
 export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -63,7 +62,7 @@ export function createMetrics(): ScrapedMetrics {
     driftFound: ({ stack, class: driftClass, action }) =>
       instruments.drift.inc({ stack, class: driftClass, action }),
     phases(stack, counts) {
-      // A phase that nothing is in any more would else keep its last value.
+      // Otherwise a phase that has become empty would keep its last value.
       for (const phase of phasesOf.get(stack) ?? []) {
         if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
       }

@@ -31,7 +31,7 @@ interface ReceiverOptions extends NetworkSettings {
 
 interface Failure {
   readonly reason: string;
-  /** `undefined`: a retry would not help. */
+  /** Unset if a retry would not help. */
   readonly retryAfterMs?: number;
 }
 
@@ -154,7 +154,8 @@ interface Delivery extends Notification {
 }
 
 /**
- * The details stand in a code block that they cannot close, so they mention nobody and carry no markup.
+ * The details go into a code block that they cannot close, so they cannot carry mentions or markup.
+ *
  * @see https://api.slack.com/reference/surfaces/formatting#escaping
  */
 function slackBody({ cluster, stack, summary, details }: Delivery): string {

@@ -16,11 +16,11 @@ afterAll(async () => rm(folder, { recursive: true }));
 
 interface Watched {
   readonly calls: () => number;
-  /** The most calls that ran at one moment. */
+  /** The highest number of concurrent calls. */
   readonly most: () => number;
 }
 
-/** Watches a file of the folder; `answers` says what its first calls come to, the later ones are taken. */
+/** Watches a file. `answers` are the results of the first reloads, and later ones succeed. */
 function watch(name: string, answers: readonly boolean[] = []): Watched {
   let [calls, running, most] = [0, 0, 0];
   const stop = watchText(
@@ -39,7 +39,7 @@ function watch(name: string, answers: readonly boolean[] = []): Watched {
   return { calls: () => calls, most: () => most };
 }
 
-test("a file is taken at the first look, and not again while it stays", async () => {
+test("loads a file on the first poll, and not again while it is unchanged", async () => {
   await writeFile(join(folder, "a"), "1");
   const watched = watch("a");
   await eventually("it is taken", () => watched.calls() === 1);
@@ -47,7 +47,7 @@ test("a file is taken at the first look, and not again while it stays", async ()
   expect(watched.calls()).toBe(1);
 });
 
-test("each change is taken, one at a time", async () => {
+test("reloads after each change, one reload at a time", async () => {
   await writeFile(join(folder, "b"), "1");
   const watched = watch("b");
   for (const text of ["12", "123", "1234"]) {
@@ -58,7 +58,7 @@ test("each change is taken, one at a time", async () => {
   expect(watched.most()).toBe(1);
 });
 
-test("what was not taken is tried again at each look", async () => {
+test("retries a failed reload on each poll", async () => {
   await writeFile(join(folder, "c"), "1");
   const watched = watch("c", [false, false]);
   await eventually("it is taken", () => watched.calls() === 3);
@@ -66,7 +66,7 @@ test("what was not taken is tried again at each look", async () => {
   expect(watched.calls()).toBe(3);
 });
 
-test("a file that is not there is tried, and taken once it is", async () => {
+test("retries a missing file, and loads it once it exists", async () => {
   const watched = watch("d", [false, false]);
   await eventually("it is missed", () => watched.calls() >= 2);
   await writeFile(join(folder, "d"), "1");

@@ -13,7 +13,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** When it called back, as minutes from the start. */
+/** Records the times of the callbacks, in minutes from the start. */
 function follow(expression: string): {
   readonly minutes: readonly number[];
   readonly stop: () => void;
@@ -34,14 +34,14 @@ test("calls back at the times of the expression until it is stopped", () => {
   expect(minutes).toHaveLength(3);
 });
 
-test("seconds may stand first", () => {
+test("accepts a leading seconds field", () => {
   const { minutes, stop } = follow("*/30 * * * * *");
   vi.advanceTimersByTime(2 * MINUTE_MS);
   stop();
   expect(minutes).toHaveLength(4);
 });
 
-test("a clock that is set back does not stop the schedule for as long", () => {
+test("keeps running when the clock is set back", () => {
   const { minutes, stop } = follow("*/5 * * * *");
   vi.setSystemTime(START - 365 * DAY_MS);
   vi.advanceTimersByTime(11 * MINUTE_MS);
@@ -49,7 +49,7 @@ test("a clock that is set back does not stop the schedule for as long", () => {
   expect(minutes).toHaveLength(2);
 });
 
-test("a clock that is set two years forward makes one run, not a million that were missed", () => {
+test("runs once, not for every missed time, when the clock jumps two years ahead", () => {
   const { minutes, stop } = follow("* * * * *");
   vi.setSystemTime(START + 730 * DAY_MS);
   vi.advanceTimersByTime(3 * MINUTE_MS);

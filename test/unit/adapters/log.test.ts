@@ -37,7 +37,7 @@ test("JSON lines have the level, the time, the fields and the message", () => {
   expect(lines[0]).toMatch(/\n$/);
 });
 
-test("text lines are for people", () => {
+test("text lines have the time, level, message and key=value fields", () => {
   const { log, lines } = open();
   log.info("Pass ended.", { stack: "shop", writes: 2, reason: "a b", ids: ["a", "b"], ok: true });
   expect(lines.map(brief)).toEqual([
@@ -64,14 +64,14 @@ test.each([
   }
 });
 
-test("text from elsewhere cannot begin a line or move the cursor", () => {
+test("logged text cannot start a new line or move the cursor", () => {
   const { log, lines } = open();
   log.info("a\nb\u001B[2J", { x: "\u202E\r" });
   expect(lines.map(brief)).toEqual(['info  a\\nb\\u001b[2J x="\\u202e\\r"']);
 });
 
-describe("G5: no secrets in the log", () => {
-  test("what looks like credentials is masked unasked", () => {
+describe("masking", () => {
+  test("masks text that looks like credentials without registration", () => {
     const { log, lines } = open();
     log.error("Cannot fetch https://bot:hunter2@host/a", {
       header: "Bearer hunter2",
@@ -82,7 +82,7 @@ describe("G5: no secrets in the log", () => {
     ]);
   });
 
-  test("registered secrets in all their spellings", () => {
+  test("masks registered secrets in every encoding", () => {
     const { log, lines } = open();
     log.maskSecrets(["  hunter/2\n", "hunter/2longer"]);
     log.info('hunter/2 hunter%2F2 aHVudGVyLzI= hunter/2longer {"a":"hunter/2"}');
@@ -91,15 +91,15 @@ describe("G5: no secrets in the log", () => {
     ]);
   });
 
-  test("a value of three characters is no secret", () => {
+  test("does not mask a value of three characters", () => {
     const { log, lines } = open();
     log.maskSecrets(["", "abc"]);
     log.info("abc");
     expect(lines.map(brief)).toEqual(["info  abc"]);
   });
 
-  test("any secret, in any place, in both formats", () => {
-    // With a mark that no line has of itself.
+  test("masks any secret in messages and fields, in both formats", () => {
+    // The marker cannot occur in a line by chance.
     const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~${text}~Q`);
     fc.assert(
       fc.property(secret, fc.constantFrom("json", "text"), (value, format) => {

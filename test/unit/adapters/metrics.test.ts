@@ -9,7 +9,7 @@ async function ourLines(metrics: ReturnType<typeof createMetrics>): Promise<read
     .filter((line) => line.startsWith("lockstep_") && !line.includes("_bucket"));
 }
 
-test("each fact is counted under its labels", async () => {
+test("records each metric with its labels", async () => {
   const metrics = createMetrics();
   metrics.passEnded({ stack: "shop", outcome: "in-sync", durationMs: 1500 });
   metrics.written({ stack: "shop", verb: "apply", count: 3 });
@@ -26,7 +26,7 @@ test("each fact is counted under its labels", async () => {
   ]);
 });
 
-test("a phase that nothing is in any more is 0", async () => {
+test("resets the gauge of a phase that has become empty", async () => {
   const metrics = createMetrics();
   metrics.phases("shop", new Map([["Pending", 2]]));
   metrics.phases("shop", new Map([["Ready", 2]]));
@@ -37,7 +37,7 @@ test("a phase that nothing is in any more is 0", async () => {
   ]);
 });
 
-test("who fights now has a gauge, which goes with the fight", async () => {
+test("a fight has a gauge until it ends", async () => {
   const metrics = createMetrics();
   const place = { object: "ConfigMap/shop/a", path: "/data/x", manager: "k9s" };
   metrics.contested("shop", [{ ...place, count: 5 }]);
@@ -54,7 +54,7 @@ test("who fights now has a gauge, which goes with the fight", async () => {
   ]);
 });
 
-test("the process is measured, and two registries do not know each other", async () => {
+test("includes process metrics, and keeps two registries separate", async () => {
   const [one, other] = [createMetrics(), createMetrics()];
   one.written({ stack: "shop", verb: "apply", count: 1 });
   expect(await one.text()).toContain("process_resident_memory_bytes");

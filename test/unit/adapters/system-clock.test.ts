@@ -10,7 +10,7 @@ afterEach(() => {
 });
 
 describe("the system clock", () => {
-  test("tells the time in milliseconds, and a number for jitter", () => {
+  test("returns the time in milliseconds, and a random number for jitter", () => {
     const clock = createSystemClock();
     const random = clock.random();
     expect([clock.now(), random >= 0 && random < 1]).toEqual([1_000_000, true]);
@@ -31,7 +31,7 @@ describe("the system clock", () => {
     expect([dueMs === 0 ? 0 : early, callback.mock.calls.length]).toEqual([0, 1]);
   });
 
-  test("does not call back after it was called off, in no part of a long delay", () => {
+  test("does not call back after it is cancelled partway through a long delay", () => {
     const callback = vi.fn<() => void>();
     const cancel = createSystemClock().after(2 ** 32, callback);
     vi.advanceTimersByTime(2 ** 31);

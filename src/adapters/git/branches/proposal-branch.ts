@@ -16,9 +16,10 @@ import { parseGitCommit } from "../store/commit-format.ts";
 import { commitTree, stageFiles } from "../store/commit-writer.ts";
 
 /**
- * The branch of a stack's pull request in the source's repository. Nothing is read or requested yet; its clone is one of its own.
+ * Opens the branch of a stack's pull request, with its own clone. Sends no request.
  *
- * @throws {SourceError} `unsupported` for URLs that are not read, and for a folder: there is no forge to ask.
+ * @throws {SourceError} `unsupported` for an unsupported URL, and for a local repository, which has
+ * no forge.
  */
 export function openOfferBranch(
   config: SourceConfig,
@@ -39,13 +40,12 @@ export function openOfferBranch(
 }
 
 interface OfferBranchParts extends Authorship {
-  /** Of the branch that is synced. */
+  /** A clone of the source branch. */
   readonly clone: RemoteClone;
   readonly branch: string;
   readonly clock: ClockPort;
 }
 
-/** The branch of a pull request behind Git's smart HTTP protocol. */
 class GitOfferBranch implements OfferBranchPort {
   readonly #parts: OfferBranchParts;
 
@@ -57,7 +57,7 @@ class GitOfferBranch implements OfferBranchPort {
     const { clone, branch } = this.#parts;
     const commit = await clone.findTipOf(branch);
     if (commit === undefined) return undefined;
-    // It makes the clone in which the commit can be read.
+    // Creates the clone that the commit is fetched into.
     await clone.findTip();
     return { commit, isOurs: (await this.#read(commit))?.isOurs ?? false };
   }
@@ -88,14 +88,14 @@ class GitOfferBranch implements OfferBranchPort {
     await this.#parts.clone.close();
   }
 
-  /** `undefined`: nobody hands it out, so it is not ours either. */
+  /** `undefined` if the server does not serve the commit. Such a commit is not treated as ours. */
   async #read(commit: string): Promise<ReadCommit | undefined> {
     const { clone, committer } = this.#parts;
     if (!(await clone.tryFetch(commit))) return undefined;
     const bytes = await clone.reading(async () => await clone.store.read(commit, "commit"));
     const read = parseGitCommit(bytes);
     if (read === undefined) return undefined;
-    // Whoever amends a commit becomes its committer; whoever adds one is that of the tip.
+    // Amending our commit or adding another one changes the tip's committer.
     return { ...read, isOurs: read.committer === `${committer.name} <${committer.email}>` };
   }
 }

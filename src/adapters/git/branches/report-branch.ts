@@ -15,9 +15,10 @@ import { readFilesAt, writeCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 
 /**
- * The ledger branch in the source's repository. Nothing is read or requested yet.
+ * Opens the report branch in the source's repository. Sends no request.
  *
- * @throws {SourceError} `unsupported` for URLs that are not read, and when the ledger is the source branch itself.
+ * @throws {SourceError} `unsupported` for an unsupported URL, and if it is the source branch
+ * itself.
  */
 export function openLedger(
   config: SourceConfig,
@@ -51,11 +52,14 @@ export const NO_REPORT_BRANCH: LedgerPort = {
 interface GitLedgerParts extends Authorship {
   readonly clone: RemoteClone;
   readonly clock: ClockPort;
-  /** For messages: which branch of which repository. */
+  /** The repository and branch, for messages. */
   readonly where: string;
 }
 
-/** A ledger branch behind Git's smart HTTP protocol. A new branch begins with a commit of its own, not on the source's history. */
+/**
+ * The report branch of a remote repository. A new one is an orphan branch, without the source's
+ * history.
+ */
 class GitLedger implements LedgerPort {
   readonly #parts: GitLedgerParts;
 
@@ -102,14 +106,16 @@ class GitLedger implements LedgerPort {
   }
 }
 
-/** A ledger branch of a repository in a folder; hooks of that repository are not run. */
 interface LocalLedgerParts extends Authorship {
   readonly folder: string;
   readonly branch: string;
   readonly clock: ClockPort;
 }
 
-/** Commits to a branch of a local repository without a work tree: objects first, then the branch under Git's own lock. */
+/**
+ * Commits to a local repository without touching its work tree or running its hooks. It writes the
+ * objects, then moves the branch under Git's own lock.
+ */
 class LocalLedger implements LedgerPort {
   readonly #parts: LocalLedgerParts;
   readonly #ref: string;
@@ -161,7 +167,9 @@ class LocalLedger implements LedgerPort {
     return outcome === "updated" ? { kind: "done", commit } : { kind: "lost" };
   }
 
-  /** A store per use: the object cache would not see what a `git gc` moved, and a ledger is small. */
+  /**
+   * Opens a new store each time, because a cached one would miss objects that `git gc` has moved.
+   */
   async #using<Result>(work: (store: ObjectStore) => Promise<Result>): Promise<Result> {
     const { folder } = this.#parts;
     try {
@@ -198,15 +206,15 @@ const TRIES_MAX = 8;
 const FIRST_WAIT_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
-/** `lost`: somebody else moved the branch first. */
+/** `lost` means that another writer moved the branch first. */
 type LedgerTry =
   | { readonly kind: "done"; readonly commit: string | undefined }
   | { readonly kind: "lost" };
 
 /**
- * Tries to commit until no one else comes first, at most eight times, with growing, jittered waits between.
+ * Retries a commit that lost a race, with exponential backoff and jitter.
  *
- * @throws {SourceError} `lost-race` after the last try.
+ * @throws {SourceError} `lost-race` after the last attempt.
  */
 async function retryLedgerCommit(
   clock: ClockPort,

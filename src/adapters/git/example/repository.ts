@@ -6,8 +6,8 @@ import type { CommittedEdit, EditToCommit } from "../../../ports/demo-stage.ts";
 import { translateFileError } from "../../files/errors.ts";
 
 /**
- * Whose name commits of an example repository bear. It stands in the repository's own config, so that `git commit` and
- * `git revert` work in it on a machine on which nobody has told Git who they are.
+ * Written to the example repository's own config, so that `git commit` and `git revert` work on a
+ * machine without a Git identity.
  */
 const AUTHOR = { name: "Example author", email: "author@example.invalid" };
 
@@ -18,12 +18,12 @@ interface Seed {
 }
 
 /**
- * Makes a local repository from a folder of manifests, with a short history on `branch` that ends in the manifests as they
- * are, for trying Lockstep without a forge. It is made aside and moved into its place, so that a process that dies in
- * between leaves none that is half made, and of several that begin at once one is the first.
+ * Creates the example repository, with a short history on `branch` that ends in the given
+ * manifests. It is built in a staging folder and renamed into place, so a crash leaves no partial
+ * repository and only one of several concurrent processes wins.
  *
- * @returns whether it was made: a folder that is there already is left alone.
- * @throws {SourceError} `no-work-folder` when the folder around it cannot be written.
+ * @returns whether it was created. An existing folder is left alone.
+ * @throws {SourceError} `no-work-folder` if the parent folder is not writable.
  */
 export async function seedRepository(seed: Seed): Promise<boolean> {
   const { repository, manifests } = seed;
@@ -31,7 +31,7 @@ export async function seedRepository(seed: Seed): Promise<boolean> {
   const aside = `${repository}.new`;
   try {
     const isMade = files !== undefined && (await makeAside(seed, { aside, files }));
-    // Also what others left that died after they had moved theirs.
+    // This also removes what a crashed process left in the staging folder.
     if (existsSync(repository)) await removeFolder(aside);
     return isMade;
   } catch (error) {
@@ -39,7 +39,7 @@ export async function seedRepository(seed: Seed): Promise<boolean> {
   }
 }
 
-/** @returns whether ours is the one. */
+/** @returns false if another process created the repository first. */
 async function makeAside(
   { repository, branch }: Seed,
   { aside, files }: { readonly aside: string; readonly files: ReadonlyMap<string, string> },
@@ -47,7 +47,7 @@ async function makeAside(
   let own: string | undefined;
   try {
     await mkdir(aside, { recursive: true });
-    // A folder of its own for each try is for its owner alone; the repository in it is not.
+    // `mkdtemp` uses mode 0700, so the repository goes into a subfolder with normal permissions.
     own = await mkdtemp(join(aside, "try-"));
     const dir = join(own, "repository");
     await mkdir(dir);
@@ -55,9 +55,9 @@ async function makeAside(
     await rename(dir, repository);
     return true;
   } catch (error) {
-    // Another process was faster. It took away what was aside, so that any error may have come of it.
+    // Another process won and removed the staging folder, which can cause any error here.
     if (existsSync(repository)) return false;
-    // What failed first is what is told, whatever becomes of its folder.
+    // A failed cleanup must not hide the original error.
     if (own !== undefined) await removeFolder(own).catch(() => undefined);
     throw error;
   }
@@ -67,7 +67,7 @@ async function removeFolder(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 10 });
 }
 
-/** Whether there is no repository yet, but what one can be made from. */
+/** Whether the repository is missing and its manifests exist. */
 export function isUnmade({
   repository,
   manifests,
@@ -91,14 +91,13 @@ async function makeRepository(
   }
 }
 
-/** One commit of the example repository. */
 interface ExampleCommit {
   readonly message: string;
-  /** What a file of the manifests holds in that commit; `undefined`: it is not there yet. */
+  /** A file's content in this commit, or `undefined` if it does not exist yet. */
   readonly edit: (path: string, text: string) => string | undefined;
 }
 
-/** A history as a team might have it, from the first version of the shop to the manifests as they are. */
+/** A plausible history that ends in the current manifests. */
 const EXAMPLE_HISTORY: readonly ExampleCommit[] = [
   {
     message: "Add the shop",
@@ -128,9 +127,9 @@ export async function commitEdit({
 }
 
 /**
- * Writes files into a work tree and commits everything in it, in the name that the repository's own config holds.
+ * Writes files into a work tree and commits everything, as the author in the repository's config.
  *
- * @param files Path in the work tree to text.
+ * @param files Text by path in the work tree.
  * @returns the commit's id.
  */
 async function commitFiles(
@@ -148,7 +147,7 @@ async function commitFiles(
   return commit({ fs, dir: repository, message });
 }
 
-/** The texts of a small folder's files, by path relative to it and with slashes; a repository's own folder is left out. */
+/** The texts of a small folder's files by relative POSIX path, without `.git`. */
 async function readWorkTree(folder: string): Promise<ReadonlyMap<string, string>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = entries

@@ -2,12 +2,11 @@ import { createPrivateKey, type JsonWebKey, type KeyObject } from "node:crypto";
 import { errorCode } from "../../files/errors.ts";
 import { SshFormatError, SshReader } from "./ssh-wire.ts";
 
-/** What a key file holds. */
 type ParsedKeyFile = ParsedSshKey | { readonly kind: "public" | "not-a-key" };
 
 const OPENSSH =
   /-----BEGIN OPENSSH PRIVATE KEY-----\s([A-Za-z0-9+/=\s]*)-----END OPENSSH PRIVATE KEY-----/;
-/** PKCS#8, and the older forms. */
+/** Matches encrypted PKCS#8 and legacy PEM keys. */
 const ENCRYPTED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m;
 const PUBLIC = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KEY-----/m;
 
@@ -28,14 +27,14 @@ export function parseSigningKey(text: string): ParsedKeyFile {
 
 const MAGIC = "openssh-key-v1\0";
 
-/** A private key, or why it is none that can sign. */
+/** A private key, or the reason why it cannot be used for signing. */
 type ParsedSshKey =
   | { readonly kind: "key"; readonly key: KeyObject }
   | { readonly kind: "passphrase" | "damaged" }
   | { readonly kind: "unknown-type"; readonly type: string };
 
 /**
- * Reads what stands between the lines of an `OPENSSH PRIVATE KEY`.
+ * Parses the base64-decoded body of an `OPENSSH PRIVATE KEY`.
  *
  * @see https://cvsweb.openbsd.org/src/usr.bin/ssh/PROTOCOL.key
  */
@@ -52,14 +51,14 @@ function parseOpensshKey(bytes: Buffer): ParsedSshKey {
     return parsePrivatePart(new SshReader(reader.bytes()));
   } catch (error) {
     if (error instanceof SshFormatError) return { kind: "damaged" };
-    // The numbers are none of such a key.
+    // Node rejected the key's parameters.
     if (errorCode(error)?.startsWith("ERR_") === true) return { kind: "damaged" };
     throw error;
   }
 }
 
 function parsePrivatePart(reader: SshReader): ParsedSshKey {
-  // The same number twice: with a wrong passphrase they would differ.
+  // The two check integers must be equal.
   if (reader.number() !== reader.number()) return { kind: "damaged" };
   const type = reader.text();
   const jwk = readNumbers(type, reader);
@@ -67,7 +66,7 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
   return { kind: "key", key: createPrivateKey({ key: jwk, format: "jwk" }) };
 }
 
-/** The numbers of a key as a JWK; `undefined` for a type that does not sign here. */
+/** The key's parameters as a JWK, or `undefined` for an unsupported type. */
 function readNumbers(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
@@ -125,7 +124,7 @@ function numberOf(bytes: Buffer): bigint {
   return BigInt(`0x${bytes.toString("hex") || "0"}`);
 }
 
-/** The exponent for one of the primes, which OpenSSH leaves out. */
+/** The CRT exponent for one prime. A JWK needs it, and OpenSSH does not store it. */
 function reduce(exponent: Buffer, prime: Buffer): Buffer {
   const hex = (numberOf(exponent) % (numberOf(prime) - 1n)).toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");

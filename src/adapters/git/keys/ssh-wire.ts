@@ -1,4 +1,8 @@
-/** Reads what OpenSSH writes, field by field. @see https://www.rfc-editor.org/rfc/rfc4251#section-5 */
+/**
+ * Reads the SSH wire format, field by field.
+ *
+ * @see https://www.rfc-editor.org/rfc/rfc4251#section-5
+ */
 export class SshReader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -7,12 +11,12 @@ export class SshReader {
     this.#bytes = bytes;
   }
 
-  /** @throws {SshFormatError} when the bytes end before. */
+  /** @throws {SshFormatError} if the input is truncated. */
   number(): number {
     return this.take(4).readUInt32BE();
   }
 
-  /** Bytes with their length before them. @throws {SshFormatError} */
+  /** A length-prefixed `string`. @throws {SshFormatError} */
   bytes(): Buffer {
     return this.take(this.number());
   }
@@ -32,12 +36,11 @@ export class SshReader {
   }
 }
 
-/** Bytes that are not what they are read as. */
 export class SshFormatError extends Error {
   override readonly name = "SshFormatError";
 }
 
-/** Bytes with their length before them. */
+/** Encodes a length-prefixed `string`. */
 export function sshString(content: string | Uint8Array): Buffer {
   const bytes = typeof content === "string" ? Buffer.from(content, "utf8") : content;
   const length = Buffer.alloc(4);
@@ -45,7 +48,7 @@ export function sshString(content: string | Uint8Array): Buffer {
   return Buffer.concat([length, bytes]);
 }
 
-/** A whole number that is not negative, from its bytes, the highest first. */
+/** Encodes an unsigned big-endian integer as an `mpint`. */
 export function sshNumber(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex((byte) => byte !== 0);
   const digits = first === -1 ? new Uint8Array() : bytes.subarray(first);

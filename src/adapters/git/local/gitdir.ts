@@ -3,9 +3,11 @@ import { SourceError } from "../../../core/base/errors.ts";
 import { isFolder, readTextFile } from "./ref-files.ts";
 
 /**
- * The Git folder with the objects and branches of a repository's folder: of a bare repository, a work tree, or a linked work tree.
+ * Finds the Git folder that holds the objects and refs of a bare repository, a work tree or a
+ * linked work tree.
  *
- * @throws {SourceError} `not-found` when the folder is missing or no repository; `unsupported` for SHA-256, reftable and alternates.
+ * @throws {SourceError} `not-found` if there is no repository; `unsupported` for SHA-256, reftable
+ * and alternates.
  * @see https://git-scm.com/docs/gitrepository-layout
  */
 export async function findGitdir(folder: string): Promise<string> {

@@ -70,7 +70,7 @@ async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, strin
   return new Map([...rows].map(([, id = "", name = ""]) => [name, id]));
 }
 
-/** Empty when there is no such file. */
+/** Returns an empty string if the file does not exist. */
 export async function readTextFile(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
@@ -89,7 +89,6 @@ export async function isFolder(path: string): Promise<boolean> {
   }
 }
 
-/** Throws unless the error says that nothing is at the path. */
 function requireMissing(error: unknown, path: string): void {
   const code = errorCode(error);
   if (code === "ENOENT" || code === "ENOTDIR") return;
@@ -97,7 +96,7 @@ function requireMissing(error: unknown, path: string): void {
   throw new SourceError("forbidden", `${path} cannot be read`, error);
 }
 
-/** A branch to be moved from the commit it is expected at. */
+/** A compare-and-swap of one ref. */
 interface RefUpdate {
   readonly gitdir: string;
   readonly ref: string;
@@ -107,10 +106,11 @@ interface RefUpdate {
 }
 
 /**
- * Moves a ref of a local repository as git does: `<ref>.lock` made exclusively, the ref read again under it, the new
- * value written and renamed into place. `moved`: it is locked or no longer where it was expected.
+ * Moves a local ref as Git does: create `<ref>.lock` exclusively, check the ref's value, then
+ * rename the lock into place. Returns `moved` if the ref is locked or has another value.
  *
- * @throws {SourceError} `push-refused` when a branch of that name cannot be, because another one is a folder on its way.
+ * @throws {SourceError} `push-refused` if the name conflicts with another branch, as `a` does with
+ * `a/b`.
  * @see https://git-scm.com/docs/api-lockfile
  */
 export async function updateRef(update: RefUpdate): Promise<"updated" | "moved"> {
@@ -131,7 +131,7 @@ export async function updateRef(update: RefUpdate): Promise<"updated" | "moved">
     throw error;
   } finally {
     await file.close();
-    // After the rename there is none; otherwise it is ours.
+    // Releases our lock if it was not renamed into place.
     await rm(lock, { force: true });
   }
 }
@@ -150,7 +150,9 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
   }
 }
 
-/** Loose refs collide as files and folders do; packed ones are lines and must be compared. */
+/**
+ * The file system detects name conflicts between loose refs. Packed refs need an explicit check.
+ */
 async function refusePackedConflict(update: RefUpdate): Promise<void> {
   const packed = [...(await readPackedRefs(update.gitdir)).keys()];
   const isTaken = packed.some(

@@ -10,7 +10,7 @@ import { listLocalRefs } from "./ref-files.ts";
 
 /** Several files change in one push or commit; they count as one change. */
 const COALESCE_MS = 50;
-/** For folders that do not exist yet and file systems that tell nothing. */
+/** Polling covers folders that do not exist yet, and file systems without change events. */
 const POLL_MS = 2_000;
 
 interface Watch {
@@ -21,10 +21,9 @@ interface Watch {
 }
 
 /**
- * Calls back when a ref of a local repository gets another value, however it got it. File events say only "look again";
- * what counts is the ref's value, read after each event and every two seconds.
- *
- * The first read calls back too: it runs in the background, so the ref may have moved since the caller last resolved it.
+ * Calls back when the value of a local ref changes. File events and a poll only trigger a new read
+ * of the ref. The first read also calls back: it runs in the background, so the ref may have moved
+ * since the caller resolved it.
  */
 export class RefWatcher {
   readonly #watch: Watch;
@@ -53,13 +52,13 @@ export class RefWatcher {
     if (this.#isStopped) return;
     const isChanged = value !== this.#value;
     this.#value = value;
-    // An event that came while we read has its own look.
+    // An event that arrived during the read has already scheduled the next check.
     if (!this.#isSoon) this.#lookAfter(POLL_MS);
     if (isChanged) this.#watch.onChange();
   }
 
   #onEvent(): void {
-    // The folder may have been replaced, so the next look watches anew.
+    // The folder may have been replaced, so the next check recreates the watchers.
     this.#watched = "";
     if (this.#isSoon || this.#isStopped) return;
     this.#isSoon = true;
@@ -77,13 +76,14 @@ export class RefWatcher {
       this.#watchFolders(gitdir);
       return (await findRef(this.#watch.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
     } catch (error) {
-      // No repository (any more): that is a value too, and its coming back is a change.
+      // The error code stands in for the value, so a repository that disappears or returns counts
+      // as a change.
       if (error instanceof SourceError) return error.code;
       throw error;
     }
   }
 
-  /** The Git folder for `packed-refs`, and each folder on the way to the ref. */
+  /** Watches the Git folder for `packed-refs`, and each parent folder of the ref. */
   #watchFolders(gitdir: string): void {
     const { ref } = this.#watch;
     const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");
@@ -101,7 +101,7 @@ export class RefWatcher {
       watcher.on("error", () => this.#onEvent());
       this.#watchers.push(watcher);
     } catch (error) {
-      // Not there yet, or no watches left: the poll sees the change.
+      // The folder is missing, or the system is out of watches. The poll still detects changes.
       if (errorCode(error) === undefined) throw error;
     }
   }

@@ -14,14 +14,15 @@ import { findGitdir } from "./gitdir.ts";
 import { listLocalRefs } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
 
-/** What a local repository is made of. */
 interface LocalSource {
   readonly folder: string;
   readonly ref: SourceRef;
   readonly verifier: CommitVerifier | undefined;
   readonly path: string;
   readonly clock: ClockPort;
-  /** The folder of manifests from which the first start of the agent makes this repository. */
+  /**
+   * The manifests from which the agent's first start creates this repository, if it is the example.
+   */
   readonly madeFrom?: string | undefined;
 }
 
@@ -101,7 +102,10 @@ export class LocalRepository implements SourcePort {
     this.#watchers.clear();
   }
 
-  /** The folder may come into being, or be replaced, while we run: looked at again with each look for the tip. */
+  /**
+   * Runs for every `findTip`, because the repository may be created or replaced while the agent
+   * runs.
+   */
   async #open(): Promise<Opened> {
     const { folder, madeFrom } = this.#source;
     if (madeFrom !== undefined && isUnmade({ repository: folder, manifests: madeFrom })) {
@@ -118,7 +122,9 @@ export class LocalRepository implements SourcePort {
     return this.#opened;
   }
 
-  /** A `git gc` beside us moves objects between packs, so what was missing is looked for once more. */
+  /**
+   * Retries once after a missing object, because a concurrent `git gc` moves objects between packs.
+   */
   async #reading<Result>(
     commit: string | undefined,
     work: (reader: CommitReader) => Promise<Result>,

@@ -3,13 +3,12 @@ import { SourceError } from "../../../core/base/errors.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
 import { bodyFrom, bytesOf, libraryUrl } from "../transport/transport.ts";
 
-/** A remote repository, for questions about its refs. */
 export interface Remote {
   readonly url: string;
   readonly http: HttpClient;
 }
 
-/** The tip of a branch of a remote repository, or `undefined` when it has no such branch. Two small requests. */
+/** The tip of a remote branch, or `undefined` if it does not exist. Costs two small requests. */
 export async function findRemoteTip(remote: Remote, branch: string): Promise<string | undefined> {
   const refs = await listRemoteRefs(remote, `${HEADS}${branch}`);
   return refs.find(({ ref }) => ref === `${HEADS}${branch}`)?.oid;
@@ -41,8 +40,8 @@ export async function listRemoteRefs(
 const LENGTH_DIGITS = 4;
 
 /**
- * An HTTP client that tells isomorphic-git where HEAD points when the server does not. Without it the library gives up
- * on every repository whose default branch does not exist.
+ * Adds HEAD's target to the ref advertisement if the server omits it. Otherwise isomorphic-git
+ * fails on a repository whose default branch does not exist.
  */
 export function advertiseHead(client: HttpClient, branch: string): HttpClient {
   return {

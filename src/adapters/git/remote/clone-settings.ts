@@ -11,9 +11,9 @@ import type { Transport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
-/** What main hands in for a stack's repository. Nothing here reads the environment. */
+/** Passed in by `main.ts`. This adapter never reads the environment. */
 export interface RepositorySurroundings extends NetworkSettings {
-  /** The stack's own folder. */
+  /** The stack's own work folder. */
   readonly workDir: string;
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
@@ -28,7 +28,7 @@ export interface RepositorySurroundings extends NetworkSettings {
   readonly limits?: Partial<GitLimits>;
 }
 
-/** A clone of one branch, tag or commit of the source's repository; nothing is requested yet. */
+/** Opens a clone of one branch, tag or commit. Sends no request. */
 export function openRemoteClone(
   source: SourceConfig,
   at: { readonly url: string; readonly ref: SourceRef },

@@ -23,11 +23,14 @@ import type { GitLimits } from "./limits.ts";
 import { type PushOutcome, pushCommit } from "./push.ts";
 
 const REMOTE = "origin";
-/** The library never repacks, and each look-up asks every pack: after so many a new clone is cheaper. */
+/**
+ * isomorphic-git never repacks, and searches every pack for each object. Beyond this, a new clone
+ * is cheaper.
+ */
 const PACKS_MAX = 256;
 /** Each push leaves a handful of loose objects. */
 const PUSHES_MAX = 500;
-/** Commits to fetch of the branch when one is wanted that the server does not hand out by its id. */
+/** The depths to try when the server does not serve a commit by its id. */
 const DEEPENINGS: readonly number[] = [50, 500, 5_000];
 /** This much history is always worth fetching, however small the clone is. */
 const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
@@ -42,14 +45,16 @@ interface Remote {
 }
 
 /**
- * A bare, shallow clone. One network operation at a time. What the clone holds can be lost at any time
- * (it is removed and made anew when damaged), so nothing but the remote is the truth.
+ * A bare, shallow clone that runs one network operation at a time. It is only a cache: it is
+ * replaced when it is damaged.
  */
 export class RemoteClone {
   readonly store: ObjectStore;
   readonly #remote: Remote;
   readonly #queue = pLimit(1);
-  /** Counts the clones made, so that two readers of one damaged clone make one new. */
+  /**
+   * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
+   */
   #generation = 0;
   #deepestFetch = 0;
   #pushes = 0;
@@ -87,9 +92,9 @@ export class RemoteClone {
   }
 
   /**
-   * Runs a piece of reading; on damage makes a new clone and runs it once more.
+   * Runs a read. If the clone is damaged, clones again and retries once.
    *
-   * @throws {SourceError} `unreachable` when the new clone is damaged too.
+   * @throws {SourceError} `unreachable` if the new clone is damaged too.
    */
   async reading<Result>(work: () => Promise<Result>): Promise<Result> {
     const generation = this.#generation;
@@ -114,7 +119,7 @@ export class RemoteClone {
     }
   }
 
-  /** Fetches a commit that is not here. Throws `lost-commit`. */
+  /** Fetches a commit unless the clone has it. Throws `lost-commit` if the remote does not. */
   async fetchCommit(commit: string): Promise<void> {
     await this.#exclusively(async () => await this.#fetchCommit(commit));
   }
@@ -135,12 +140,12 @@ export class RemoteClone {
     });
   }
 
-  /** Where another branch is; nothing of it is fetched. */
+  /** The tip of another branch, without fetching it. */
   async findTipOf(branch: string): Promise<string | undefined> {
     return await this.#exclusively(async () => await findRemoteTip(this.#refsRemote(), branch));
   }
 
-  /** Fetches a commit by its id. False when the server does not hand it out. */
+  /** Fetches a commit by its id. Returns false if the server does not serve it. */
   async tryFetch(commit: string): Promise<boolean> {
     return await this.#exclusively(async () => {
       if (!(await this.#holds(commit))) await this.#fetchById(commit);
@@ -170,7 +175,7 @@ export class RemoteClone {
     });
   }
 
-  /** An empty clone to make the first commit of a branch in, when there is none. */
+  /** Creates an empty clone if there is none, for the first commit of a new branch. */
   async prepare(): Promise<void> {
     await this.#exclusively(async () => {
       const { gitdir } = this.#remote;
@@ -324,7 +329,10 @@ export class RemoteClone {
     await addRemote({ fs: atomicFs, gitdir, remote: REMOTE, url: this.#remote.url, force: true });
   }
 
-  /** Servers that refuse ids answer in many ways; the deepening that follows tells a refusal from an outage. */
+  /**
+   * Servers reject a fetch by id in many ways that look like an outage. The caller's next fetch
+   * tells the two apart.
+   */
   async #fetchById(commit: string): Promise<void> {
     try {
       await this.#fetch({
@@ -344,7 +352,7 @@ export class RemoteClone {
     this.#deepestFetch = depth;
   }
 
-  /** The ref that was fetched. A ref that the server does not hand out fetches nothing, without an error. */
+  /** Returns the fetched ref, or `undefined` if the server does not have it. */
   async #fetch(wish: {
     readonly gitdir?: string;
     readonly remoteRef: string;

@@ -7,9 +7,9 @@ const NOT_GIT = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.
 const DAMAGE = [Errors.InternalError, Errors.NotFoundError];
 
 /**
- * What isomorphic-git reports about a remote, as a refusal; anything unknown comes back as it is.
+ * Translates an error of isomorphic-git. Unknown errors are returned unchanged.
  *
- * @param mask Takes credentials out of a text; servers sometimes send them back.
+ * @param mask Removes credentials, which servers sometimes echo.
  */
 export function translateGitError(
   error: unknown,
@@ -29,14 +29,14 @@ export function translateGitError(
   if (DAMAGE.some((kind) => error instanceof kind)) {
     return new DamagedStoreError(said, { cause: error });
   }
-  // The library makes a plain Error of what the server says before it breaks off (side band 3).
+  // isomorphic-git throws a plain `Error` for a fatal message from the server (side band 3).
   if (error.constructor === Error && !("syscall" in error)) {
     return new SourceError("unreachable", `${url}: the server aborted the transfer: ${said}`);
   }
   return error;
 }
 
-/** `undefined` when the remote has no such ref (any more). */
+/** Returns `undefined` if the remote does not have the ref. */
 export async function fetchIfThere(
   wish: Parameters<typeof fetchPack>[0],
 ): Promise<FetchResult | undefined> {

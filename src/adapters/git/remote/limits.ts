@@ -1,15 +1,18 @@
-/** What one remote repository may cost. Bytes and milliseconds. */
+/** Time and size limits for one remote repository. */
 export interface GitLimits {
   readonly connectTimeoutMs: number;
-  /** The longest silence before and inside an answer. */
+  /** The longest wait for a response to start, and between two of its chunks. */
   readonly silenceTimeoutMs: number;
-  /** A list of refs, or a push. */
+  /** For listing refs, or a push. */
   readonly shortTimeoutMs: number;
-  /** A clone or a fetch. */
+  /** For a clone or a fetch. */
   readonly packTimeoutMs: number;
   readonly refsBytesMax: number;
   readonly cloneBytesMax: number;
-  /** A fetch of new commits; one over it (a rewritten branch brings all its history) becomes a new shallow clone. */
+  /**
+   * For an incremental fetch. A larger one, as after a rewritten branch, is replaced by a new
+   * shallow clone.
+   */
   readonly fetchBytesMax: number;
 }
 

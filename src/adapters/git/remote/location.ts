@@ -10,9 +10,10 @@ type RepositoryLocation =
   | { readonly kind: "folder"; readonly path: string };
 
 /**
- * Decides where `source.url` points; folders are relative to `baseFolder`. Plain http is taken on loopback only.
+ * Parses `source.url`. Folders are relative to `baseFolder`. Plain HTTP is allowed only on
+ * loopback.
  *
- * @throws {SourceError} `unsupported`, with what to write instead, for git:// and URLs with credentials.
+ * @throws {SourceError} `unsupported` for other schemes, and for URLs with credentials.
  */
 export function locateRepository(url: string, baseFolder: string): RepositoryLocation {
   const shown = maskCredentials(url);
@@ -37,7 +38,8 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
 function checkedUrl(written: string, shown: string): string {
   if (!URL.canParse(written)) throw unsupported(shown, "invalid URL");
   const url = new URL(written);
-  // A password with a slash in it makes a URL without a user: any @ is taken for credentials (in a path it is %40).
+  // A password that contains a slash parses as a path, so any @ counts as credentials. A path must
+  // use %40.
   if (written.includes("@")) {
     throw unsupported(
       shown,

@@ -12,7 +12,7 @@ import {
 import { bodyFrom, bytesOf } from "../transport/transport.ts";
 import { findRemoteTip, type Remote } from "./advertised-refs.ts";
 
-/** `behind`: the branch is not where it was expected; look again and commit again. */
+/** `behind` means that the branch has moved. The caller must fetch and commit again. */
 export type PushOutcome = "pushed" | "behind";
 
 const TEXT_MAX = 500;
@@ -23,16 +23,16 @@ interface PushRequest extends Remote {
   readonly cache: object;
   readonly branch: string;
   readonly commit: WrittenCommit;
-  /** Where the branch is expected; `undefined`: not there yet. */
+  /** The expected tip, or `undefined` if the branch must not exist. */
   readonly expected: string | undefined;
 }
 
 /**
- * Pushes one commit, and of its objects those that were made for it: its parent is on the server. A branch that is not
- * where it is expected is never moved. Whether a refusal is a lost race or a rule of the server is decided by
- * looking where the branch is now, not by the server's words.
+ * Pushes one commit whose parent the server has, if the branch is at the expected tip. After a
+ * rejection it reads the tip again, to tell a lost race from a server rule without parsing the
+ * message.
  *
- * @throws {SourceError} `push-refused` with what the server said.
+ * @throws {SourceError} `push-refused`, with the server's message.
  */
 export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const { gitdir, cache, branch, expected } = request;
@@ -59,9 +59,9 @@ const NO_COMMIT = "0".repeat(40);
 const CAPABILITIES = "report-status side-band-64k agent=lockstep";
 
 /**
- * Where a branch is for somebody who may push to it, by the server's word of this moment; `undefined`: there is none.
+ * The branch's tip as `git-receive-pack` advertises it, or `undefined` if it does not exist.
  *
- * @throws {SourceError} `unreachable` when the answer is not Git's.
+ * @throws {SourceError} `unreachable` if the response is not from Git.
  * @see https://git-scm.com/docs/http-protocol#_smart_server_response
  */
 async function findPushedRef({ url, http }: Remote, ref: string): Promise<string | undefined> {
@@ -78,12 +78,12 @@ async function findPushedRef({ url, http }: Remote, ref: string): Promise<string
 }
 
 /**
- * Sends one pack and moves one branch. The server compares where the branch is with `expected`, as it moves it: what others
- * pushed meanwhile is never lost, also when the commit is no descendant of it.
+ * Sends one pack and moves one branch. The server compares the tip with `expected` atomically, so
+ * even a non-fast-forward push cannot overwrite a concurrent one.
  *
- * @param pack All objects of the commit that the server does not have.
- * @returns for a refusal the server's own words, of its hooks as well.
- * @throws {SourceError} `unreachable` when the answer is not Git's.
+ * @param pack The objects of the commit that the server lacks.
+ * @returns the message of the server and its hooks if the push was rejected.
+ * @throws {SourceError} `unreachable` if the response is not from Git.
  * @see https://git-scm.com/docs/pack-protocol#_pushing_data_to_a_server
  */
 async function updateRemoteRef(
@@ -111,7 +111,8 @@ async function updateRemoteRef(
 }
 
 /**
- * Band 1 holds the report of what was done, the others what the server and its hooks say to people, cut anywhere.
+ * Band 1 carries the status report. The others carry messages of the server and its hooks, split at
+ * any byte.
  *
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
@@ -134,7 +135,7 @@ function notGit(url: string): SourceError {
   );
 }
 
-/** What helps, by the words with which a server refuses a push; the first that fits counts. */
+/** Advice by the server's rejection message. The first match wins. */
 const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
   {
     words: /verified signature|unsigned|not signed|must be (?:gpg |ssh )?signed/i,
@@ -153,7 +154,6 @@ const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
 
 const ANY = "allow the account to push to that branch";
 
-/** What a person can do about a push that a rule or a hook of the server refused. */
 function advisePush(words: string): string {
   return ADVICE.find((each) => each.words.test(words))?.advice ?? ANY;
 }

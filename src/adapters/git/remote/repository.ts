@@ -56,7 +56,10 @@ export class RemoteRepository implements SourcePort {
     return await this.#reading(commit, async () => await this.#reader.readCommit(commit));
   }
 
-  /** A commit that the remote no longer has is `unknown`; too short a history is deepened once. */
+  /**
+   * Returns `unknown` for a commit that the remote no longer has. If the history is too short, it
+   * is deepened once.
+   */
   async relate(commit: string, other: string): Promise<Relation> {
     if (commit === other) return "same";
     try {
@@ -73,7 +76,7 @@ export class RemoteRepository implements SourcePort {
     return await this.#relateHere(commit, other);
   }
 
-  /** A remote repository never calls, so there is nothing to stop. */
+  /** A remote repository has no change events. */
   watch(): () => void {
     return () => undefined;
   }

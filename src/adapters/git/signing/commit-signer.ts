@@ -12,7 +12,6 @@ const KEY_BYTES_MAX = 64 * 1024;
 
 const MAKE_ONE = `create a key with ssh-keygen -t ed25519 -N ""`;
 
-/** What the system says of a file that it does not hand out. */
 const REASONS: ReadonlyMap<unknown, string> = new Map([
   ["ENOENT", "does not exist: check reports.signingKeyFile"],
   ["ENOTDIR", "does not exist: check reports.signingKeyFile"],
@@ -22,8 +21,11 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /**
- * Signs commits with a private SSH key. The file is read anew for each: a rotated key counts at once, and a key that cannot be
- * used is a refusal that lasts as long as that.
+ * Signs commits with a private SSH key. The file is read for each commit, so a rotated key takes
+ * effect at once.
+ *
+ * This does not run `ssh-keygen`: signing is documented to work without OpenSSH installed, and with
+ * PKCS#8 Ed25519 keys, which OpenSSH 9.2 in the image cannot load.
  */
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
@@ -79,7 +81,7 @@ export interface Authorship {
   readonly sign?: SignCommit | undefined;
 }
 
-/** Who makes a stack's commits, and how they are signed. */
+/** The committer and signer for a stack's commits. */
 export function chooseCommitter(
   config: Pick<AgentConfig, "agent" | "cluster">,
   { reports }: StackConfig,
@@ -99,13 +101,12 @@ export function chooseCommitter(
   };
 }
 
-/** Git asks for its own signatures only: one that was made for a file says nothing about a commit. */
+/** Git accepts only signatures in this namespace. */
 const NAMESPACE = "git";
 const HASH = "sha512";
 const VERSION = Buffer.of(0, 0, 0, 1);
 const LINE_LENGTH = 70;
 
-/** How a key of one type is written and signs. */
 interface SshKey {
   /** The public key, as in `authorized_keys`. */
   readonly publicKey: Buffer;
@@ -113,9 +114,9 @@ interface SshKey {
 }
 
 /**
- * An armored SSH signature of a text, as `ssh-keygen -Y sign -n git` makes it.
+ * An armored SSH signature, as from `ssh-keygen -Y sign -n git`, or `undefined` for an unsupported
+ * key type.
  *
- * @returns `undefined` for a key whose type does not sign here.
  * @see https://cvsweb.openbsd.org/src/usr.bin/ssh/PROTOCOL.sshsig
  */
 function signWithSsh(text: string, key: KeyObject): string | undefined {
@@ -152,7 +153,11 @@ function describeEdwards(key: KeyObject): SshKey {
   };
 }
 
-/** The key's type says nothing about the hash; the signature's does. @see https://www.rfc-editor.org/rfc/rfc8332 */
+/**
+ * For RSA, the signature's type names the hash, and so differs from the key's type.
+ *
+ * @see https://www.rfc-editor.org/rfc/rfc8332
+ */
 function describeRsa(key: KeyObject): SshKey {
   const { e, n } = publicJwk(key);
   return {

@@ -3,10 +3,12 @@ import type { Relation } from "../../../ports/source-port.ts";
 /** Commits walked on each side; farther apart is `unknown`. */
 const COMMITS_MAX = 10_000;
 
-/** The parents of a commit; `undefined` when the history that we hold ends before it. */
+/** The parents of a commit, or `undefined` if the commit is not in the local history. */
 type ReadParents = (commit: string) => Promise<readonly string[] | undefined>;
 
-/** How `commit` stands to `other`, from the history that we hold: `ancestor` = `commit` comes before `other`. */
+/**
+ * Relates two commits using the local history. `ancestor` means that `commit` comes before `other`.
+ */
 export async function relateCommits(
   pair: { readonly commit: string; readonly other: string },
   readParents: ReadParents,
@@ -26,7 +28,7 @@ async function search(
 ): Promise<"found" | "nowhere" | "cut-off"> {
   const seen = new Set([walk.from]);
   let isCutOff = false;
-  // A set keeps the order of insertion and hands out what is added on the way.
+  // Iterating a Set also visits the items that are added meanwhile, so it serves as the queue.
   for (const commit of seen) {
     if (commit === walk.wanted) return "found";
     if (seen.size > COMMITS_MAX) return "cut-off";

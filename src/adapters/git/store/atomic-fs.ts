@@ -2,14 +2,14 @@ import { randomUUID } from "node:crypto";
 import * as files from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-/** Git makes its objects read-only; other files are as the umask says. */
+/** Git makes its objects read-only. Other files follow the umask. */
 const OBJECT_MODE = 0o444;
 const FILE_MODE = 0o666;
 
 /**
- * The file system that isomorphic-git writes through: a file appears whole or not at all, so that `kill -9` in the
- * middle leaves no half pack, index or ref. Like git's own default it does not wait for the disk with each object. The
- * temporary names begin with `tmp_`, which `git gc` clears away.
+ * The file system for isomorphic-git. Writes are atomic, so `kill -9` leaves no partial pack, index
+ * or ref. Like Git by default, it does not fsync each object. Temporary names start with `tmp_`, so
+ * `git gc` removes them.
  */
 export const atomicFs = { promises: { ...files, writeFile: writeWhole } };
 
@@ -20,7 +20,7 @@ async function writeWhole(path: string, data: Uint8Array | string): Promise<void
     await writeNew(temporary, data, mode);
     await files.rename(temporary, path);
   } catch (error) {
-    // On a full disk the half file would take what others gave back.
+    // On a full disk, a partial file would keep using space.
     await files.rm(temporary, { force: true });
     throw error;
   }

@@ -2,10 +2,10 @@ import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorCode } from "../../files/errors.ts";
 
-/** An unfinished clone older than this is nobody's. */
+/** An unfinished clone older than this was left by a crashed process. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
-/** How many packs a clone has; none when there is no clone. */
+/** Returns 0 if the clone does not exist. */
 export async function countPacks(gitdir: string): Promise<number> {
   const folder = join(gitdir, "objects/pack");
   if (!(await exists(folder))) return 0;
@@ -39,7 +39,6 @@ async function isAbandoned(path: string): Promise<boolean> {
   return found !== undefined && found.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
 }
 
-/** Whether the clone was begun. */
 export async function isInitialized(gitdir: string): Promise<boolean> {
   return await exists(join(gitdir, "config"));
 }

@@ -6,7 +6,7 @@ export interface GitCommit {
   readonly parents: readonly string[];
   /** `Ada Lovelace <ada@example.com>`. */
   readonly author: string;
-  /** The same of the committer. */
+  /** In the same format as `author`. */
   readonly committer: string;
   readonly committedAtMs: number;
   readonly message: string;
@@ -33,7 +33,7 @@ export function parseGitCommit(bytes: Uint8Array): GitCommit | undefined {
   };
 }
 
-/** After the address come the time and the zone. */
+/** Strips the timestamp and time zone that follow the email address. */
 function personOf(headers: readonly string[], role: string): string {
   return (valuesOf(headers, role)[0] ?? "").replace(/ -?\d+ [+-]\d{4}$/, "");
 }

@@ -6,7 +6,10 @@ import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 import { TreeReader } from "./tree-reader.ts";
 
-/** Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` where an object should be and is not. */
+/**
+ * Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` for a missing
+ * object.
+ */
 export class CommitReader {
   readonly #store: ObjectStore;
   readonly #trees: TreeReader;

@@ -10,18 +10,17 @@ const FILE_MODE = "100644";
 const EXECUTABLE_MODE = "100755";
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Who commits, in the words of Git. */
 export interface Committer {
   readonly name: string;
   readonly email: string;
-  /** What they add to each message. */
+  /** Appended to each commit message. */
   readonly trailers?: readonly string[];
 }
 
 /** Signs the text of a commit object that has no signature yet. @returns the signature, armored. @throws {SourceError} */
 export type SignCommit = (text: string) => Promise<string>;
 
-/** One commit to be made on a parent; without one it begins a branch of its own. */
+/** Without a parent, it is a root commit. */
 interface CommitToWrite {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
@@ -32,10 +31,10 @@ interface CommitToWrite {
   readonly atMs: number;
 }
 
-/** The tree of a commit to be. */
+/** A tree that is written but not committed yet. */
 interface StagedTree {
   readonly tree: string;
-  /** It is the parent's. */
+  /** Whether it equals the parent's tree. */
   readonly isSame: boolean;
   readonly made: ReadonlySet<string>;
 }
@@ -43,30 +42,30 @@ interface StagedTree {
 /** A commit in the store. */
 export interface WrittenCommit {
   readonly commit: string;
-  /** The objects that were made for it, itself included. */
+  /** The ids of the new objects, including the commit. */
   readonly made: ReadonlySet<string>;
 }
 
-/** Where objects are written, and which were. */
+/** Records the ids of the objects that it writes. */
 interface Writing {
   readonly store: ObjectStore;
   readonly made: Set<string>;
 }
 
-/** Files by first path segment: a text is a file, a map a folder. */
+/** Entries by name: a string is a file's text, and a map is a folder. */
 type Wanted = ReadonlyMap<string, string | Wanted>;
 
 /**
- * Writes blobs, trees and a commit into the object store; everything else in the parent's tree stays as it is.
+ * Commits the files on top of the parent's tree.
  *
- * @returns `undefined` when the parent's tree holds these very files.
+ * @returns `undefined` if that would change nothing.
  */
 export async function writeCommit(request: CommitToWrite): Promise<WrittenCommit | undefined> {
   const staged = await stageFiles(request.store, request.parent, request.change.files);
   return staged.isSame ? undefined : await commitTree(request, staged);
 }
 
-/** Writes the files and the trees above them, beside what the parent's tree has. */
+/** Writes the files and their trees, keeping the parent's other entries. */
 export async function stageFiles(
   store: ObjectStore,
   parent: string | undefined,
@@ -103,7 +102,11 @@ function renderCommit({ parent, change, committer, atMs }: CommitToWrite, tree: 
   ].join("\n");
 }
 
-/** The header goes last; its further lines begin with a space. @see https://git-scm.com/docs/gitformat-signature */
+/**
+ * `gpgsig` is the last header, and its continuation lines start with a space.
+ *
+ * @see https://git-scm.com/docs/gitformat-signature
+ */
 function addSignature(text: string, signature: string): string {
   const end = text.indexOf("\n\n");
   const header = `gpgsig ${signature.trimEnd().replaceAll("\n", "\n ")}`;
@@ -121,7 +124,7 @@ async function write(
   return oid;
 }
 
-/** The texts of these files in a commit's tree. Missing ones, and what is no readable text, are left out. */
+/** The texts of these files in a commit. Missing, oversized and non-regular files are left out. */
 export async function readFilesAt(
   store: ObjectStore,
   tip: string,
@@ -187,12 +190,12 @@ async function writeEntry(
     writing.made.add(oid);
     return { mode: modeOf(present), name, oid };
   }
-  // A file that somebody put where our folder belongs gives way; its commit keeps it.
+  // A file at the path of our folder is replaced. It remains in the history.
   const before = present !== undefined && isTree(present) ? present.oid : undefined;
   return { mode: TREE_MODE, name, oid: await writeFolder(writing, before, content) };
 }
 
-/** A file that can be run stays one. */
+/** Keeps the executable bit. */
 function modeOf(present: StoredEntry | undefined): string {
   return present?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
 }
@@ -221,7 +224,7 @@ function group(
   );
 }
 
-/** @throws {SourceError} `unsupported` for a path that Git would not take. */
+/** @throws {SourceError} `unsupported` for a path that Git rejects. */
 function segmentsOf(path: string): readonly string[] {
   const segments = path.split("/");
   const isBad = segments.some(

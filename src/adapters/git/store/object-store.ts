@@ -11,12 +11,15 @@ interface GitObject {
   readonly bytes: Uint8Array;
 }
 
-/** An object that must be there is missing or does not check out. Whoever owns the store may build it anew. */
+/** A required object is missing or corrupt. The store's owner may rebuild the store. */
 export class DamagedStoreError extends Error {
   override readonly name = "DamagedStoreError";
 }
 
-/** The library's cache holds every pack it opened and never lets go: after this many bytes served it is dropped. */
+/**
+ * isomorphic-git never evicts packs from its cache, so the cache is dropped after serving this many
+ * bytes.
+ */
 const SERVED_BYTES_MAX = 256 * 1024 * 1024;
 
 const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" });
@@ -60,9 +63,9 @@ export class ObjectStore {
   }
 
   /**
-   * The object, or `undefined` when the store does not hold it.
+   * The object, or `undefined` if the store does not have it.
    *
-   * @throws {DamagedStoreError} when it is there but does not check out.
+   * @throws {DamagedStoreError} if it is corrupt.
    */
   async find(oid: string): Promise<GitObject | undefined> {
     const shared = this.#reading.get(oid);
@@ -106,7 +109,7 @@ export class ObjectStore {
   }
 }
 
-/** The library throws a dozen unrelated things, also plain strings, when a file does not parse. */
+/** isomorphic-git throws many kinds of values for a corrupt file, including plain strings. */
 function readError(error: unknown, gitdir: string): Error {
   if (error instanceof Error && "syscall" in error && "code" in error) {
     const isDenied = error.code === "EACCES" || error.code === "EPERM";

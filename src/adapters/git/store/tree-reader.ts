@@ -5,10 +5,13 @@ import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
 const ENTRIES_MAX = 500_000;
-/** A tree may name itself many times over; without this bound ten small objects would keep us busy for ever. */
+/**
+ * A tree can reference one subtree many times, so ten small objects could otherwise expand almost
+ * without limit.
+ */
 const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
-/** Entries of all cached folders together; a folder that did not change is not read again. */
+/** The total over all cached folders. */
 const CACHED_ENTRIES_MAX = 400_000;
 const CACHED_LISTS_MAX = 4;
 
@@ -20,7 +23,7 @@ interface Named {
 }
 
 interface Folder {
-  /** With a slash at its end, or empty for the root. */
+  /** Ends in a slash, or is empty for the root. */
   readonly prefix: string;
   readonly oid: string;
   readonly depth: number;

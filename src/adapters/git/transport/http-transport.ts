@@ -8,7 +8,6 @@ import type { HttpResponse } from "../../http/response.ts";
 import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type ExchangeBudget, type Transport } from "./transport.ts";
 
-/** How to reach one repository. Proxies are values of `HTTPS_PROXY` and `NO_PROXY`, read by main. */
 interface HttpAccess extends NetworkSettings {
   readonly url: string;
   readonly username: string | undefined;
@@ -20,26 +19,26 @@ interface HttpAccess extends NetworkSettings {
   /** PEM file, trusted beside the usual roots. */
   readonly caFile: string | undefined;
   readonly connectTimeoutMs: number;
-  /** The longest silence before and inside an answer. */
+  /** The longest wait for the headers, and between two chunks of the body. */
   readonly silenceTimeoutMs: number;
 }
 
 const ERROR_BYTES_MAX = 64 * 1024;
 const REDIRECTS_MAX = 3;
 const REDIRECT_STATUS = new Set([301, 302, 307, 308]);
-/** As other Git clients do: any non-empty name goes with a token at GitHub, GitLab and Gitea. */
+/** GitHub, GitLab and Gitea accept any non-empty user name with a token. */
 const DEFAULT_USERNAME = "x-access-token";
 
 /**
- * The HTTP side of isomorphic-git for one repository: time-outs, a size cap, own CA, proxy, few redirects.
- * Credentials go only to the origin that the config names. An answer is read to its end before it is handed on, because
- * the library loses errors of a stream that breaks half way. Throws `SourceError` for all that the network or server says.
+ * Git's smart HTTP transport for one repository. Credentials go only to the configured origin.
+ * Responses are buffered, because isomorphic-git loses the error of a stream that breaks midway.
+ * Network and server errors become `SourceError`.
  */
 export class UndiciHttp implements Transport {
   readonly #access: HttpAccess;
   readonly #origin: string;
   readonly #http: HttpClient;
-  /** Where the server moved the repository to: later POSTs go there, as git itself does. */
+  /** The repository's URL after a redirect. Later requests go there, as with Git itself. */
   #movedTo: string | undefined;
   #secrets: readonly string[] = [];
 
@@ -49,12 +48,10 @@ export class UndiciHttp implements Transport {
     this.#origin = new URL(access.url).origin;
   }
 
-  /** A client whose every exchange keeps within the budget. */
   client(budget: ExchangeBudget): GitHttpClient {
     return { request: async (asked) => await this.#request(asked, budget) };
   }
 
-  /** The text without the credentials in use. */
   mask(text: string): string {
     return maskCredentials(text, this.#secrets);
   }
@@ -163,7 +160,7 @@ export class UndiciHttp implements Transport {
     return quoteServer(this.mask(body?.toString("utf8") ?? ""));
   }
 
-  /** `<new>/info/refs?service=…` after a redirect tells the repository's new place. */
+  /** A redirect of `/info/refs` reveals the repository's new URL. */
   #rememberMove({ origin, pathname }: URL): void {
     const tail = "/info/refs";
     if (!pathname.endsWith(tail)) return;

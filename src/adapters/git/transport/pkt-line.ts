@@ -5,7 +5,7 @@ const LENGTH_BYTES = 4;
 const FLUSH = "0000";
 
 /**
- * A text as a line of the protocol: its length in four hex digits, its own four included, and then the text.
+ * Encodes a pkt-line: four hex digits of length, which count themselves, and then the text.
  *
  * @see https://git-scm.com/docs/protocol-common#_pkt_line_format
  */
@@ -17,7 +17,7 @@ export function renderPktLine(text: string): Buffer {
 
 export const PKT_FLUSH = Buffer.from(FLUSH, "latin1");
 
-/** The lines of an answer, or `undefined` when it is cut off or in another format. */
+/** The pkt-lines of a response, or `undefined` if it is truncated or malformed. */
 export function parsePktLines(bytes: Buffer): readonly PktLine[] | undefined {
   const lines: PktLine[] = [];
   let at = 0;
@@ -30,7 +30,7 @@ export function parsePktLines(bytes: Buffer): readonly PktLine[] | undefined {
       at += LENGTH_BYTES;
       continue;
     }
-    // 1 to 3 are marks of protocol version 2, which pushes do not speak.
+    // Lengths 1 to 3 are markers of protocol version 2, which pushes do not use.
     if (length < LENGTH_BYTES || at + length > bytes.length) return undefined;
     lines.push({ kind: "line", data: bytes.subarray(at + LENGTH_BYTES, at + length) });
     at += length;

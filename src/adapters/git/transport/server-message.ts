@@ -30,7 +30,7 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
 /**
  * An error that the server reported only as text.
  *
- * @param isOpening Whether it answered the first request. Later, "not found" is about an object and not the repository.
+ * @param isFirstRequest In later requests, "not found" refers to an object and not the repository.
  */
 export function serverError(url: string, masked: string, isOpening: boolean): SourceError {
   const message = `${url}: the server reported an error: ${quoteServer(masked)}`;

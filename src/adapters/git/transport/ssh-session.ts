@@ -37,7 +37,7 @@ export class SshSession {
     this.#exitCode = new Promise((resolve) => {
       child.on("close", resolve);
     });
-    // When the server hangs up early, its exit code and stderr say more than EPIPE.
+    // When the server hangs up early, the exit code and stderr are more useful than EPIPE.
     child.stdin.on("error", () => undefined);
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_LENGTH_MAX);
@@ -79,7 +79,9 @@ export class SshSession {
     return chunks;
   }
 
-  /** A flush packet says that no request follows; without it the server logs an error. */
+  /**
+   * Sends a flush packet to signal that no request follows. Without it, the server logs an error.
+   */
   async end(): Promise<void> {
     if (this.#child.stdin.writable) this.#child.stdin.end(PKT_FLUSH);
     const timer = setTimeout(() => this.abort("timed-out", "ssh did not exit"), GOODBYE_TIMEOUT_MS);

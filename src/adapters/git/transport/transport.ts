@@ -1,7 +1,6 @@
 import type { HttpClient } from "isomorphic-git";
 import { isSshUrl } from "../../../core/source/address.ts";
 
-/** The limits of one request. */
 export interface ExchangeBudget {
   readonly responseBytesMax: number;
   /** The whole request, redirects included. */

@@ -1,13 +1,13 @@
 import type { Credentials } from "./credentials.ts";
 
-/** A token file may change at any time; client-go looks as often. */
+/** A token file may be rotated at any time. client-go reads it as often. */
 const TTL_MS = 60_000;
 
-/** One load, under way or done. */
+/** A load that is in progress or finished. */
 interface Loading {
   readonly promise: Promise<Credentials>;
   expiresAtMs: number;
-  /** Once it is there. */
+  /** Set when the load has finished. */
   credentials: Credentials | undefined;
 }
 
@@ -36,7 +36,7 @@ export class CredentialCache {
       loading.expiresAtMs = loading.credentials.expiresAtMs ?? Date.now() + TTL_MS;
       return loading.credentials;
     } catch (error) {
-      // A failure is not kept: the next request tries again.
+      // Failures are not cached, so the next request tries again.
       if (this.#current === loading) this.#current = undefined;
       throw error;
     }
@@ -47,7 +47,7 @@ export class CredentialCache {
     this.#closed.abort();
   }
 
-  /** Forgets the credentials that were refused, unless others have come meanwhile. */
+  /** Forgets rejected credentials, unless they have already been replaced. */
   drop(refused: Credentials): void {
     if (this.#current?.credentials === refused) this.#current = undefined;
   }

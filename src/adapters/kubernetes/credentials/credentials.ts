@@ -20,20 +20,19 @@ import {
   readPodContext,
 } from "./kubeconfig.ts";
 
-/** Where the credentials come from. */
 export type CredentialSource =
   | { readonly kind: "in-cluster" }
   | {
       readonly kind: "kubeconfig";
-      /** Merged like kubectl does with `$KUBECONFIG`: in the first file that names something, it is defined. */
+      /** Merged as kubectl merges `$KUBECONFIG`: the first definition of a name wins. */
       readonly files: readonly string[];
       /** The current context when left out. */
       readonly context: string | undefined;
     };
 
-/** What a connection needs to know. Never logged. */
+/** Holds secrets, so it must never be logged. */
 export interface Credentials {
-  /** Origin and base path, without a slash at the end. */
+  /** Origin and base path, without a trailing slash. */
   readonly server: string;
   /** The kubeconfig context that was used. */
   readonly context?: string | undefined;
@@ -211,17 +210,17 @@ function impersonation(user: JsonObject): Credentials["headers"] {
   return Object.fromEntries(headers.filter(([, value]) => value.length > 0));
 }
 
-/** Where a kubeconfig may be. */
+/** The inputs for locating a kubeconfig. */
 export interface KubeconfigPlaces {
   readonly configFolder: string;
   /** `$KUBECONFIG`: paths with `:` between them. */
   readonly environment: string | undefined;
   readonly home: string;
-  /** Of the embedded cluster, which runs already. */
+  /** The kubeconfig of the running embedded cluster. */
   readonly embedded: string | undefined;
 }
 
-/** What leads to the cluster of the config. */
+/** Chooses the credential source for the configured cluster. */
 export function chooseCredentials(
   cluster: ClusterConfig,
   places: KubeconfigPlaces,
@@ -241,7 +240,7 @@ export function chooseCredentials(
   }
 }
 
-/** As kubectl looks for them. */
+/** kubectl's default: `$KUBECONFIG`, else `~/.kube/config`. */
 function standardFiles({ environment, home }: KubeconfigPlaces): readonly string[] {
   const named = (environment ?? "").split(":").filter((each) => each !== "");
   return named.length > 0 ? named : [join(home, ".kube/config")];

@@ -6,7 +6,7 @@ import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../../c
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 
-/** What credentials take from this process. */
+/** The parts of this process that loading credentials needs. */
 export interface HostProcess {
   readonly env: Readonly<NodeJS.ProcessEnv>;
   readonly stderr: NodeJS.WritableStream;
@@ -28,7 +28,7 @@ export interface IssuedCredential {
 }
 
 const TIMEOUT_MS = 60_000;
-/** Leaves a person time to log in. */
+/** Leaves the user time to log in. */
 const INTERACTIVE_TIMEOUT_MS = 300_000;
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 

@@ -14,7 +14,7 @@ import {
   parseResourceList,
 } from "./documents.ts";
 
-/** A kind, and the version at which it is wanted; the server's preferred one when left out. */
+/** Without `version`, it means the server's preferred version. */
 export interface WantedKind {
   readonly group: string;
   readonly kind: string;
@@ -24,28 +24,27 @@ export interface WantedKind {
 const AGGREGATED =
   "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 
-/** A kind that is not there costs one request a second, however often it is asked for. */
+/** A missing kind reloads discovery at most this often. */
 const ASK_AGAIN_MS = 1_000;
 const MISSES_MAX = 1_000;
 
-/** What discovery told. */
 interface Discovered {
   readonly index: KindIndex;
   /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
   readonly apiVersions: readonly string[];
-  /** By group: why not all of its kinds are known. */
+  /** The discovery error of each group that failed. */
   readonly failures: ReadonlyMap<string, ClusterError>;
-  /** Groups with a server of their own that does not answer: the kinds that it had are not served now, and nobody knows them. */
+  /** Groups whose aggregated API server is down, so their kinds are unknown. */
   readonly silent: readonly string[];
 }
 
-/** Every kind that is known, and the groups of which not all kinds are. */
+/** All known kinds. `silent` lists the groups whose discovery is incomplete. */
 export interface AllKinds {
   readonly kinds: readonly DiscoveredKind[];
   readonly silent: readonly string[];
 }
 
-/** Which kinds the server knows: two requests, then from memory until `invalidate` or a miss. */
+/** Caches API discovery until `invalidate` or a miss. A load normally costs two requests. */
 export class Discovery {
   readonly #client: HttpClient;
   #index: Promise<Discovered> | undefined;
@@ -57,7 +56,10 @@ export class Discovery {
     this.#client = client;
   }
 
-  /** @throws {ClusterError} when discovery itself is refused, or that of the kind's group: such a kind is not known to be missing. */
+  /**
+   * @throws {ClusterError} if discovery fails, entirely or for the kind's group. A failure does not
+   * prove that the kind is missing.
+   */
   async find(wanted: WantedKind): Promise<DiscoveredKind | undefined> {
     this.#index ??= this.#load();
     const discovered = await this.#index;
@@ -66,7 +68,11 @@ export class Discovery {
     return chooseOrThrow(await this.#loadAgain(), wanted);
   }
 
-  /** Every kind at the server's preferred version. @throws {ClusterError} when discovery itself is refused. */
+  /**
+   * Every kind at the server's preferred version.
+   *
+   * @throws {ClusterError} if discovery fails entirely.
+   */
   async all(): Promise<AllKinds> {
     this.#index ??= this.#load();
     let known = await this.#index;
@@ -89,7 +95,7 @@ export class Discovery {
     };
   }
 
-  /** Something that serves kinds has changed: the next question asks the server. */
+  /** Drops the cache, after a CRD or APIService has changed. */
   invalidate(): void {
     this.#index = undefined;
     this.#missedAtMs.clear();
@@ -105,7 +111,7 @@ export class Discovery {
     return true;
   }
 
-  /** Many kinds may be missed at once; one reload answers all of them. */
+  /** Concurrent misses share one reload. */
   async #loadAgain(): Promise<Discovered> {
     this.#reload ??= this.#load().finally(() => {
       this.#reload = undefined;
@@ -125,7 +131,7 @@ export class Discovery {
       const index = indexKinds([...core, ...groups]);
       return { index, apiVersions: listApiVersions(index), failures, silent };
     } catch (error) {
-      // A failure is not kept: the next question asks the server.
+      // Failures are not cached, so the next call tries again.
       this.#index = undefined;
       throw error;
     }
@@ -152,7 +158,10 @@ export class Discovery {
     return versions.flat();
   }
 
-  /** One group whose own server is down (an APIService) must not hide the others, nor count as one without kinds. */
+  /**
+   * Records a failure instead of throwing, so that one unavailable APIService neither hides other
+   * groups nor looks empty.
+   */
   async #askVersion(
     at: { group: string; version: string },
     failures: Map<string, ClusterError>,
@@ -201,7 +210,7 @@ function choose(index: KindIndex, wanted: WantedKind): DiscoveredKind | undefine
   return versions.find((each) => each.version === wanted.version);
 }
 
-/** Objects that make the server serve other kinds. */
+/** Whether objects of this kind change which kinds the server serves. */
 export function servesKinds({ group, kind }: WantedKind): boolean {
   return (
     (group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition") ||

@@ -9,7 +9,7 @@ import {
 } from "../../../core/object/json.ts";
 import { kindKey } from "../../../core/object/object-id.ts";
 
-/** A kind at one version, as discovery tells it. */
+/** A kind at one version. */
 export interface DiscoveredKind {
   readonly group: string;
   readonly version: string;
@@ -18,7 +18,7 @@ export interface DiscoveredKind {
   readonly shortNames: readonly string[];
   readonly isNamespaced: boolean;
   readonly hasStatusSubresource: boolean;
-  /** It can be applied and listed: a stack may have members of it. */
+  /** Whether it supports list and patch, which managing it in a stack requires. */
   readonly mayHoldMembers: boolean;
 }
 
@@ -30,10 +30,12 @@ export function indexKinds(kinds: readonly DiscoveredKind[]): KindIndex {
 }
 
 /**
- * Reads an `APIGroupDiscoveryList`: all groups, versions and resources in one document.
+ * Parses an `APIGroupDiscoveryList`, which has all groups, versions and resources.
  *
- * @returns `undefined` when the answer is something else: an older server ignores the `Accept` header.
- * @see https://kubernetes.io/docs/reference/generated/kubernetes-api/v1.34/#apigroupdiscoverylist-v2-apidiscovery-k8s-io
+ * @returns `undefined` for another document, as from an older server that ignores the `Accept`
+ * header.
+ * @see
+ * https://kubernetes.io/docs/reference/generated/kubernetes-api/v1.34/#apigroupdiscoverylist-v2-apidiscovery-k8s-io
  */
 export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | undefined {
   if (textAt(body, "kind") !== "APIGroupDiscoveryList") return undefined;
@@ -42,7 +44,7 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
     return listAt(item, "versions").flatMap((each) => {
       const version = textAt(each, "version") ?? "";
       return listAt(each, "resources").map((resource) => ({
-        // A resource may be served under another group's name; empty means its own.
+        // `responseKind` names a group and version only if they differ from the resource's.
         group: textAt(resource, "responseKind", "group") || group,
         version: textAt(resource, "responseKind", "version") || version,
         kind: textAt(resource, "responseKind", "kind") ?? "",
@@ -59,8 +61,8 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
 }
 
 /**
- * Groups of an `APIGroupDiscoveryList` with a version of which nobody knows the kinds: it is served by a server of its own, which does
- * not answer.
+ * The groups with a stale version that lists no resources, because its aggregated API server is
+ * down.
  */
 export function findSilentGroups(body: JsonObject): readonly string[] {
   return listAt(body, "items").flatMap((item) => {
@@ -71,7 +73,10 @@ export function findSilentGroups(body: JsonObject): readonly string[] {
   });
 }
 
-/** Reads an `APIResourceList`, the document of one group and version; subresources stand in it as `plural/name`. */
+/**
+ * Parses the `APIResourceList` of one group and version. Subresources appear in it as
+ * `plural/name`.
+ */
 export function parseResourceList(
   body: JsonObject,
   at: { readonly group: string; readonly version: string },
@@ -104,7 +109,7 @@ export function parseGroupList(
   });
 }
 
-/** Where nothing is said of verbs, it may. */
+/** A resource that lists no verbs is assumed to support them. */
 function mayHoldMembers(resource: Json): boolean {
   const verbs = listAt(resource, "verbs");
   return verbs.length === 0 || (verbs.includes("list") && verbs.includes("patch"));

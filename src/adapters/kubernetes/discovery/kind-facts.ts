@@ -6,8 +6,9 @@ import type { HttpClient } from "../http/client.ts";
 import type { DiscoveredKind } from "./documents.ts";
 
 /**
- * Built-in kinds whose controllers write `status.observedGeneration` always. Pods have the field since 1.34 but only
- * behind a feature gate, so for them an absent one means nothing.
+ * Built-in kinds whose controllers always write `status.observedGeneration`. Pods have the field
+ * since 1.34, but behind a feature gate, so its absence proves nothing.
+ *
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/
  */
 const BUILT_IN: ReadonlySet<string> = new Set([
@@ -24,7 +25,7 @@ const BUILT_IN: ReadonlySet<string> = new Set([
 const BUILT_IN_GROUP =
   /^$|^(?:apps|batch|autoscaling|policy|extensions)$|^(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io$/;
 
-/** Reads what a kind's schema says about its status. Each CRD is read once. */
+/** Reads facts about a kind's status from its CRD, once per CRD. */
 export class KindFactsReader {
   readonly #client: HttpClient;
   readonly #facts = new Map<string, Promise<KindFacts>>();
@@ -35,7 +36,11 @@ export class KindFactsReader {
     this.#client = client;
   }
 
-  /** @throws {ClusterError} when the CRD cannot be read now; not allowed to read it counts as not declared. */
+  /**
+   * A forbidden CRD is treated as declaring nothing.
+   *
+   * @throws {ClusterError} for any other failure to read it.
+   */
   async read(kind: DiscoveredKind): Promise<KindFacts> {
     const key = keyOf(kind);
     const known = this.#facts.get(key);
@@ -46,7 +51,7 @@ export class KindFactsReader {
     return asked;
   }
 
-  /** A CRD has changed. */
+  /** Call it after a CRD has changed. */
   invalidate(): void {
     this.#facts.clear();
     this.#forbidden.clear();
@@ -70,7 +75,7 @@ export class KindFactsReader {
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
     if (answer.status === 403) this.#forbidden.add(keyOf(kind));
-    // 404: an aggregated API serves it.
+    // A 404 means that an aggregated API serves the kind.
     if (answer.status === 404 || answer.status === 403) return withoutCrd;
     if (answer.status !== 200) {
       throw translateRefusal(answer, {

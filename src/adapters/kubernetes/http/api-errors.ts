@@ -2,15 +2,18 @@ import { ClusterError, type ClusterErrorCode } from "../../../core/base/errors.t
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/object/json.ts";
 import type { ApiAnswer } from "./client.ts";
 
-/** What was asked, for the message. */
+/** What the failed request was about. */
 export interface RefusedSubject {
-  /** The object's id, or the list in words: `Deployment.apps/shop/web`, `Pods in shop`. */
+  /** Starts the message: `Deployment.apps/shop/web`, `Pods in shop`. */
   readonly what: string;
-  /** The answer may echo what was sent: of a Secret only paths and the code are kept. */
+  /**
+   * The response may echo the request, so for a Secret only field paths and the error code are
+   * kept.
+   */
   readonly isSecret: boolean;
 }
 
-/** One line of `details.causes`. */
+/** One item of `details.causes`. */
 interface Cause {
   readonly field: string;
   readonly message: string;
@@ -18,12 +21,15 @@ interface Cause {
 
 const MESSAGE_LENGTH_MAX = 400;
 const CAUSE_LENGTH_MAX = 160;
-/** What follows are faults of the body, one a line. */
+/** Starts a list of strict decoding errors, one per line. */
 const STRICT_ERRORS = /^errors:\s*\n/;
 const STRICT_ERRORS_MAX = 10;
 const CAUSES_SHOWN_MAX = 3;
 
-/** A value that is set once. Each wording stands in the validation of at least one built-in kind, or is usual in rules of CRDs. */
+/**
+ * Messages about immutable fields. Each comes from the validation of a built-in kind, or is common
+ * in CRD rules.
+ */
 const IMMUTABLE = new RegExp(
   [
     "immutable",
@@ -33,25 +39,25 @@ const IMMUTABLE = new RegExp(
     "updates to .* are forbidden",
     "updates to statefulset spec for fields other than",
     "pod updates may not",
-    // The address or family that the Service has by now does not fit its new type or family.
+    // A Service's allocated address or family does not fit its new type or family.
     "may not be set to 'None' for",
     "expected an IPv[46] value as indicated by",
     "(?:may|must|should|can) ?(?:not|'t) be (?:changed|modified|updated|altered)",
-    // A rule of a CRD without words of its own is quoted.
+    // A CEL rule without a message is quoted in the error.
     "\\boldSelf\\b",
   ].join("|"),
   "i",
 );
 
-/** kube-apiserver's words, with status 500, for an apply body that its schema cannot take. */
+/** kube-apiserver's message, with status 500, for an apply body that does not match the schema. */
 const UNTYPED =
   /^failed to (?:create typed patch object|convert new object)[^:]*?\):? ?(?:to proper version: )?/;
 
 /**
- * The one place that knows what the API server's refusals mean. They are told apart by what it really answers: status,
- * reason and causes first, words only where it gives nothing else (fixtures in `test/fixtures/refusals`).
+ * Classifies an error response of the API server. It uses the status, reason and causes, and the
+ * message text only where those are not enough. `test/fixtures/refusals` has recorded examples.
  *
- * @param answer an answer with a status of 400 or more.
+ * @param response Has a status of 400 or more.
  */
 export function translateRefusal(answer: ApiAnswer, subject: RefusedSubject): ClusterError {
   const code = codeOf(answer);
@@ -60,11 +66,11 @@ export function translateRefusal(answer: ApiAnswer, subject: RefusedSubject): Cl
   });
 }
 
-/** A webhook or a policy says no; it chooses the status as it likes. */
+/** A denial by an admission webhook or policy, which may use any status. */
 const DENIED =
   /^admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
-/** Where the status says it all. */
+/** Statuses that determine the code by themselves. */
 const CODE_BY_STATUS: ReadonlyMap<number, ClusterErrorCode> = new Map([
   [401, "unauthorized"],
   [409, "conflict"],
@@ -105,7 +111,7 @@ function codeOfNotFound(body: JsonObject): ClusterErrorCode {
 
 function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   const causes = causesOf(body);
-  // Another uid at that name, or a patch of a list that has moved: somebody wrote meanwhile.
+  // The object was replaced, or a JSON patch no longer applies: there was a concurrent write.
   if (
     causes.some(({ field }) => field === "metadata.uid" || field === "metadata.resourceVersion")
   ) {
@@ -115,11 +121,15 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
     return "conflict";
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
-  // Other faults may follow from the field that keeps its old value; whether the whole is right is asked of a new object.
+  // Other errors may only follow from the immutable field. The dry run of a recreate checks the
+  // rest.
   return causes.some(({ message: why }) => saysImmutable(why)) ? "immutable" : "invalid";
 }
 
-/** Only the last part of "Invalid value: <value>: <why>" is the server's own; a value may say anything. */
+/**
+ * Checks only the last part of "Invalid value: <value>: <why>", because the value may contain any
+ * text.
+ */
 function saysImmutable(message: string): boolean {
   return IMMUTABLE.test(firstLine(message).split(": ").at(-1) ?? "");
 }
@@ -148,7 +158,7 @@ function sentenceOf(answer: ApiAnswer, code: ClusterErrorCode, subject: RefusedS
   return clip(plainer(text, answer.status, code));
 }
 
-/** The server's one word, or none, in words that a person can act on. */
+/** Replaces a terse or empty server message with a useful one. */
 function plainer(text: string, status: number, code: ClusterErrorCode): string {
   if (code === "unauthorized") return "the API server rejected the credentials";
   return text === "" ? `the server returned HTTP ${status}` : text;
@@ -161,7 +171,7 @@ function joinCauses(causes: readonly Cause[]): string {
   return rest === 0 ? shown.join("; ") : `${shown.join("; ")}; and ${rest} more`;
 }
 
-/** Where, and by whom, but no word that came from the object. */
+/** Names the fields and the webhook, but no text that could come from the Secret's values. */
 function withoutValues(body: JsonObject, code: ClusterErrorCode): string {
   const message = messageOf(body);
   const webhook = /webhook "([a-z0-9.-]+)"/.exec(message)?.[1];
@@ -189,7 +199,7 @@ function messageOf(body: JsonObject): string {
   return textAt(body, "message") ?? "";
 }
 
-/** A Job's whole template may stand between "Invalid value" and the reason. */
+/** Drops the value between "Invalid value" and the reason, which may be a Job's whole template. */
 function shorten(message: string): string {
   const line = firstLine(message);
   if (line.length <= CAUSE_LENGTH_MAX) return line;
@@ -197,7 +207,7 @@ function shorten(message: string): string {
   return clip(parts.length < 3 ? line : `${parts[0]}: ${parts.at(-1)}`);
 }
 
-/** Strict decoding says one fault a line; all of them are wanted, on one. */
+/** Joins strict decoding errors, which come one per line. */
 function joinFaults(message: string): string {
   const lines = message
     .split("\n", STRICT_ERRORS_MAX)

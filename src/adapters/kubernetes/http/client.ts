@@ -120,7 +120,7 @@ export class HttpClient {
     }
   }
 
-  /** Starts a watch. It ends with an error when nothing comes for `idleMs`, or when aborted. */
+  /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
   async open(request: {
     readonly path: string;
     readonly idleMs: number;
@@ -224,7 +224,7 @@ export function isClosedConnection(error: unknown): boolean {
 }
 
 const SLOW_MS = 1_000;
-/** Bounds the connections to a server that answers nothing at all. */
+/** Bounds the connections to a server that never responds. */
 const SLOW_REQUESTS_MAX = 128;
 
 /** Limits concurrent requests. A slow request gives up its slot, so that hanging requests do not block the others. */

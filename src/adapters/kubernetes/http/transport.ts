@@ -194,7 +194,7 @@ function connectionKey({ server, tls, proxyUrl }: Credentials): string {
   return JSON.stringify([server, tls, proxyUrl]);
 }
 
-/** The body of a watch; a connection that breaks under it is an outage like any other. */
+/** The body of a watch. A broken connection becomes a `ClusterError`. */
 async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncIterable<Buffer> {
   try {
     for await (const chunk of body) {
@@ -205,7 +205,7 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
   }
 }
 
-/** Proxies and the server's own mux answer in plain text. */
+/** Proxies and the server's own mux respond in plain text. */
 function parseBody(text: string): JsonObject {
   const value = parseJson(text);
   return isJsonObject(value) ? value : { message: text.trim() };
@@ -217,11 +217,11 @@ function parseRetryAfter(header: string | string[] | undefined): number | undefi
   return seconds < 0 ? undefined : seconds * 1_000;
 }
 
-/** What Node's network and TLS layers call the ways in which no answer comes. */
+/** Node's error codes for network and TLS failures. */
 const NETWORK_CODE =
   /^(?:E(?:CONN(?:REFUSED|RESET|ABORTED)|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|HOSTDOWN|PIPE|PROTO|ADDRNOTAVAIL)|UND_ERR_.*|ERR_INVALID_PROXY|CERT_.*|ERR_TLS_.*|ERR_SSL_.*|ERR_OSSL_.*|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_.*|HPE_.*)$/;
 
-/** The refusal that a failed connection means; `undefined` for an error that is none. */
+/** Translates a connection failure. Returns `undefined` for any other error. */
 function translateOutage(error: unknown, server: string): ClusterError | undefined {
   if (error instanceof ClusterError) return error;
   if (!(error instanceof Error)) return undefined;

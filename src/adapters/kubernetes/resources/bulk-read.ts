@@ -4,7 +4,6 @@ import { groupBy } from "../../../core/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/object/object-id.ts";
 import type { Sighting } from "../../../core/object/sighting.ts";
 
-/** How `readMany` asks the cluster. */
 export interface ManyReader {
   readonly concurrency: number;
   readonly read: (ref: ObjectRef) => Promise<Sighting>;
@@ -12,10 +11,13 @@ export interface ManyReader {
   readonly listNames: (like: ObjectRef) => Promise<ReadonlySet<string>>;
 }
 
-/** From so many reads of one kind and namespace on, one list of names spares the reads of what is not there. */
+/**
+ * With this many reads of one kind and namespace, a list of names first saves the reads of missing
+ * objects.
+ */
 const READS_WORTH_A_LIST = 20;
 
-/** Reads each object once, a bounded number at a time; a refusal is an `unreadable` of that object only. */
+/** Reads the objects with bounded concurrency. An API error makes only that object `unreadable`. */
 export async function readMany(
   refs: readonly ObjectRef[],
   reader: ManyReader,
@@ -39,7 +41,7 @@ export async function readMany(
   return new Map(groups.flat());
 }
 
-/** `undefined`: not worth a list, or not to be listed, which the reads will tell better. */
+/** `undefined` if the group is small or the list fails. Single reads then decide. */
 async function findNames(
   group: readonly ObjectRef[],
   reader: ManyReader,

@@ -9,14 +9,14 @@ import { translateRefusal } from "../http/api-errors.ts";
 import { type HttpClient, isClosedConnection } from "../http/client.ts";
 import { resourcePath } from "./paths.ts";
 
-/** Lists of metadata alone. */
+/** The `Accept` header for a list of metadata only. */
 export const NAMES_ONLY =
   "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 interface Among {
   readonly client: HttpClient;
   readonly known: AllKinds;
-  /** Only that one. */
+  /** Restricts the search to one API group. */
   readonly group?: string | undefined;
   /** Where to look for a kind that may not be listed cluster-wide. */
   readonly namespaces?: readonly string[] | undefined;
@@ -62,10 +62,10 @@ export class KindSearch {
 }
 
 /**
- * Which of the kinds hold objects with these labels: one list of one object for each. A kind or group whose own server is down does
- * not hide the others.
+ * Finds the kinds that have objects with these labels, by one list with `limit=1` per kind. An
+ * unavailable kind or group does not fail the search.
  *
- * @throws {ClusterError} where the server says something else, such as that nobody knows us.
+ * @throws {ClusterError} for other errors, such as 401.
  */
 async function findKindsOf(
   labelSelector: string,
@@ -133,7 +133,7 @@ async function askKind(
       return listAt(answer.body, "items").length > 0 ? "some" : "none";
     case 403:
       return "unknown";
-    // Ceased to be since discovery, or is not kept by the server.
+    // The kind was removed since discovery, or cannot be listed.
     case 404:
     case 405:
       return "none";

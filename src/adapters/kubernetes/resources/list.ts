@@ -3,38 +3,39 @@ import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/obj
 import { translateRefusal } from "../http/api-errors.ts";
 import type { HttpClient } from "../http/client.ts";
 
-/** One list, page by page. */
 export interface ListRequest {
   /** The collection's path, without a query. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
-  /** The list in words, for messages: `Pods in shop`. */
+  /** Describes the list in messages: `Pods in shop`. */
   readonly what: string;
   readonly accept?: string;
   readonly signal?: AbortSignal;
   /** For each page. */
   readonly timeoutMs?: number;
-  /** What is kept of each item. */
+  /** Reduces each item to what should be kept in memory. */
   readonly keep: (item: JsonObject) => JsonObject;
 }
 
 export interface Listed {
   readonly items: readonly JsonObject[];
-  /** From which a watch continues. */
+  /** The version from which a watch continues. */
   readonly resourceVersion: string;
 }
 
 const PAGE_SIZE = 500;
-/** 100,000 objects are the most that a stack may have; a cluster may hold more of one kind. */
+/** A stack has at most 100,000 objects, but a cluster may have more of one kind. */
 const PAGES_MAX = 2_000;
-/** A walk so slow that etcd compacts under it begins anew. */
+/** A list starts again when its continue token expires. */
 const WALKS_MAX = 3;
 
 /**
- * Lists from etcd (no resource version is given, so the answer is up to date), 500 objects a page.
+ * Lists in pages. It sends no resource version, so the result is consistent and not from a stale
+ * cache.
  *
- * @throws {ClusterError} also `too-large` beyond a million objects.
- * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
+ * @throws {ClusterError} including `too-large` beyond a million objects.
+ * @see
+ * https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
  */
 export async function listPages(client: HttpClient, request: ListRequest): Promise<Listed> {
   for (let walk = 1; ; walk += 1) {

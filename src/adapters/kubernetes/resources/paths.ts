@@ -19,23 +19,23 @@ export function resourcePath(
   return parts.join("/");
 }
 
-/** Names come from Git: one of `../../x` must stay one segment, and RBAC names hold colons. */
+/**
+ * Names come from Git. One such as `../../x` must stay a single segment, and RBAC names contain
+ * colons.
+ */
 function escape(segment: string): string {
   const escaped = encodeURIComponent(segment);
   return escaped === "." || escaped === ".." ? escaped.replaceAll(".", "%2E") : escaped;
 }
 
-/** The kind of an object, at the version at which it is read and written. */
 export function wantedOf({ id, apiVersion }: ObjectRef): WantedKind {
   return { group: id.group, kind: id.kind, version: versionOf(apiVersion) };
 }
 
-/** The kind of a list. */
 export function wantedOfSelection({ apiVersion, kind }: Selection): WantedKind {
   return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
 }
 
-/** The object's place on the server. */
 export function pathOf(kind: DiscoveredKind, { id }: ObjectRef): string {
   return resourcePath(kind, { namespace: id.namespace, name: id.name });
 }
@@ -49,7 +49,7 @@ export function selectionQuery(selection: Selection): Record<string, string> {
   };
 }
 
-/** A selection in words, for messages. */
+/** Describes a selection in messages. */
 export function describeSelection({ apiVersion, kind, namespace }: Selection): string {
   return `list of ${kind} (${apiVersion})${namespace === "" ? "" : ` in namespace ${namespace}`}`;
 }

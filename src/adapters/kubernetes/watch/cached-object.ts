@@ -9,8 +9,9 @@ import {
 import type { Selection } from "../../../ports/cluster-port.ts";
 
 /**
- * What is kept of an item of a followed selection. Of all pods of a namespace only what rollouts need; a Pod that is asked for by
- * name or label is looked at for its own sake, as a member of a stack is.
+ * Reduces an item to what the cache keeps. Unfiltered watches of pods and `apps` kinds drop what
+ * the rollout rules do not read. An object that is selected by name or label, such as a member of a
+ * stack, is kept whole.
  */
 export function keepItem(item: JsonObject, selection: Selection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
@@ -19,7 +20,7 @@ export function keepItem(item: JsonObject, selection: Selection): JsonObject {
   if (isOneOfMany && apiVersion === "apps/v1") {
     return { apiVersion, kind, ...item, metadata: pick(objectAt(item, "metadata"), METADATA) };
   }
-  // Items of a built-in kind's list do not say what they are.
+  // List items of built-in kinds have no apiVersion or kind.
   return { apiVersion, kind, ...item };
 }
 

@@ -30,7 +30,7 @@ interface Group {
 
 interface Widening {
   readonly wide: Selection;
-  /** A wide watch also carries events that nobody needs, so it pays off only above this many selections. */
+  /** A wide watch also carries unneeded events, so it pays off only above this many selections. */
   readonly separateMax: number;
   readonly matches: (object: JsonObject) => boolean;
 }
@@ -79,7 +79,7 @@ export class InformerPool {
     const { wide, separateMax, matches } = widen(selection);
     const group = this.#groups.get(keyOf(wide)) ?? {
       size: 0,
-      // Secrets that no stack asked for should not reach this process.
+      // Secrets that no stack uses should not reach this process.
       isShareable: wide.kind !== "Secret" || wide.labelSelector !== "",
     };
     this.#groups.set(keyOf(wide), group);

@@ -25,10 +25,12 @@ import {
   type WatchTimes,
 } from "./watch-stream.ts";
 
-/** Deleted Jobs whose last state is kept. */
+/** The last state of this many deleted Jobs is kept. */
 const GONE_MAX = 100;
 
-/** The first cut of a connection is resumed in silence; only the next failure makes the cache doubtful. */
+/**
+ * One broken connection is resumed silently. A second failure in a row makes the cache unreadable.
+ */
 const OUTAGES_UNNOTICED = 1;
 
 const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
@@ -80,7 +82,7 @@ export class Informer implements Following {
       version: 0,
       changedAtMs: Date.now(),
     };
-    // Not before the caller has the following in its hands.
+    // Deferred, so that no handler runs before the caller has the informer.
     setImmediate(() => void this.#run());
   }
 
@@ -198,7 +200,7 @@ export class Informer implements Following {
       this.#objects.set(key, stored);
     } else {
       if (isSelected) this.#keepGone(key, object);
-      // The deletion of an earlier object with this name says nothing about the present one.
+      // Ignore the deletion of an earlier object with the same name.
       if (present === undefined || uidOf(present) !== uidOf(object)) return;
       this.#objects.delete(key);
       this.#edits.forget(key);
@@ -249,7 +251,7 @@ export class Informer implements Following {
     return this.#backOff() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
   }
 
-  /** Doubles with each failure in a row; half of it is chance, so that many followers do not come at once. */
+  /** Exponential backoff with jitter, so that informers do not all retry at once. */
   #backOff(): number {
     const { backOffMs, backOffMsMax } = this.#times;
     const fullMs = Math.min(backOffMs * 2 ** this.#failures, backOffMsMax);
@@ -277,10 +279,10 @@ function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Objects of which edits are kept; the oldest goes. */
+/** Edits are kept for this many objects. The oldest entry is evicted. */
 const OBJECTS_MAX = 1_000;
 
-/** What single writes made of the objects of one watch, as long as it goes on without a gap. */
+/** The edits that individual writes made to the objects of one uninterrupted watch. */
 class EditMemory {
   readonly #seen = new Map<ObjectKey, readonly SeenEdit[]>();
 
@@ -288,7 +290,7 @@ class EditMemory {
     return this.#seen;
   }
 
-  /** Two versions of one object that follow each other. */
+  /** Records the edit between two consecutive versions of an object. */
   note(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
     if (before === undefined || uidOf(before) !== uidOf(after)) {
       this.forget(key);
@@ -308,7 +310,7 @@ class EditMemory {
     this.#seen.delete(key);
   }
 
-  /** After a list: what happened in between is not known. */
+  /** Called after a list, because events may have been missed. */
   forgetAll(): void {
     this.#seen.clear();
   }

@@ -145,18 +145,19 @@ function answerOf(status: JsonObject): ApiAnswer {
   return { status: numberAt(status, "code") ?? 500, body: status, retryAfterMs };
 }
 
-/** A watch event holds one object, which etcd keeps below 1.5 MiB; managedFields and a custom resource may add to it. */
+/** A watch event holds one object. etcd limits it to 1.5 MiB, but its JSON can be larger. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
-/** Cuts a stream of bytes into JSON lines. A chunk may end anywhere, also inside of a character. */
+/** Splits a byte stream into JSON lines. A chunk may end anywhere, even inside a character. */
 export class JsonLines {
   #rest: Buffer[] = [];
   #restBytes = 0;
 
   /**
    * @returns the values of the lines that this chunk completes.
-   * @throws {ClusterError} `too-large` for a line over 16 MiB, `unreachable` for one that is no JSON (cut by a proxy).
+   * @throws {ClusterError} `too-large` for a line over 16 MiB, `unreachable` for invalid JSON, as
+   * when a proxy truncates it.
    */
   push(chunk: Buffer): unknown[] {
     const values: unknown[] = [];

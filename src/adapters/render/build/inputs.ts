@@ -26,7 +26,7 @@ export type Treatment = "copy" | "decrypt" | "decrypt-template" | "unpack";
 export type Files = ReadonlyMap<string, Buffer>;
 
 interface Loaded {
-  /** As they are in Git. */
+  /** The contents as stored in Git. */
   readonly files: Files;
   readonly decrypted: Files;
   readonly secrets: readonly string[];

@@ -3,11 +3,11 @@ import { folderOf, type TreeEntry } from "../../../core/manifest/files/source-tr
 import { RenderError } from "../../../core/render/error.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
-/** Symlinks on the way to one file. Linux has the same limit. */
+/** The most symlinks that one path may go through, as on Linux. */
 const LINKS_MAX = 40;
 
 export interface TreeFile {
-  /** What messages call the file. */
+  /** Names the file in messages. */
   readonly path: string;
   /** Changes whenever the content does. */
   readonly id: string;
@@ -63,7 +63,7 @@ export class Tree {
   }
 
   /**
-   * What a path that is written relative to `folder` names, if anything.
+   * Resolves a path relative to `folder`. Returns `undefined` if it does not exist.
    *
    * @throws {RenderError} at `where` if the path leaves the repository or enters a submodule.
    */

@@ -18,9 +18,9 @@ interface Collector {
 }
 
 interface Place {
-  /** In the repository. */
+  /** The chart's folder in the repository. */
   readonly folder: string;
-  /** In the build. */
+  /** The chart's folder in the build. */
   readonly target: string;
   readonly isTemplates?: boolean;
   /** The folders that led here, to detect cycles. */

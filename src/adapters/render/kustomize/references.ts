@@ -60,7 +60,7 @@ function foldCase(key: string): string {
 }
 
 interface RemoteBase {
-  /** The repository, as Git takes it. */
+  /** The repository's URL, in a form that Git accepts. */
   readonly url: string;
   readonly folder: string;
   readonly ref: string;

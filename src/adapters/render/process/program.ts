@@ -107,7 +107,7 @@ export interface Host {
   readonly variables: Variables;
   /** Where scratch folders may go, in order of preference. */
   readonly scratchParents: readonly string[];
-  /** The same for plaintext: memory first, and never the work folder. */
+  /** Where folders with decrypted files may go: memory first, and never the work folder. */
   readonly privateParents: readonly string[];
   /** For one run of a program. */
   readonly timeoutMs: number;

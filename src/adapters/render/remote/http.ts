@@ -16,7 +16,7 @@ interface Network extends NetworkSettings {
 
 export interface Download {
   readonly url: URL;
-  /** The line that asks for the download. */
+  /** The file and line that reference the download. */
   readonly where: string;
   readonly accept?: string;
   /** Replaces the configured credentials, for this URL's origin only. */
@@ -104,7 +104,7 @@ export class Http {
   }
 }
 
-/** Resolves a link in a server's answer. It may not lead from HTTPS to HTTP. */
+/** Resolves a link in a server's response. It may not lead from HTTPS to HTTP. */
 export function followUrl(link: string, url: URL, where: string): URL {
   const next = URL.canParse(link, url.href) ? new URL(link, url) : undefined;
   if (next !== undefined && [url.protocol, "https:"].includes(next.protocol)) return next;
@@ -121,7 +121,9 @@ export function bodyOf({ url, status, body }: Answer, where: string): Buffer {
   throw downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 
-/** The server may answer differently later, so the same commit is tried again. */
+/**
+ * The error is transient: the server may respond differently later, so the same commit is retried.
+ */
 export function downloadError({ url, where }: Download, reason: string): RenderError {
   const expected = "a published version that the agent may read";
   return new RenderError({ where, what: describe(url, reason), expected }, { isTransient: true });

@@ -26,7 +26,7 @@ function base64(text: string): string {
 
 const BASE = secret({ a: "b" });
 
-describe("S5: what makes another digest", () => {
+describe("the content digest", () => {
   test.each([
     ["a boundary that moves", secret({ a: "bc" }), secret({ ab: "c" })],
     ["a boundary between two values", secret({ a: "b", c: "d" }), secret({ a: "bc", d: "" })],
@@ -51,7 +51,7 @@ describe("S5: what makes another digest", () => {
       { kind: "ConfigMap", binaryData: { a: "Yg==" } },
     ],
     ["no data at all", { kind: "ConfigMap", data: { a: "" } }, { kind: "ConfigMap" }],
-  ])("%s", (_what, one, other) => {
+  ])("changes with %s", (_what, one, other) => {
     expect(KEYS.digest(one)).not.toBe(KEYS.digest(other));
     expect(KEYS.isSame(one, KEYS.digest(other))).toBe(false);
   });
@@ -66,11 +66,11 @@ describe("S5: what makes another digest", () => {
     ],
     ["a type that is left out", secret({ a: "b" }), { kind: "Secret", data: { a: base64("b") } }],
     ["empty data", { kind: "ConfigMap" }, { kind: "ConfigMap", data: {} }],
-  ])("not %s", (_what, one, other) => {
+  ])("ignores %s", (_what, one, other) => {
     expect(KEYS.digest(one)).toBe(KEYS.digest(other));
   });
 
-  test("S5: distinct for distinct contents, equal for any order of the keys", () => {
+  test("differs for different contents, and ignores the order of keys", () => {
     const data = dictionary(string({ maxLength: 8 }), string({ maxLength: 8 }));
     assert(
       property(data, data, (one, other) => {
@@ -89,14 +89,14 @@ function sorted(data: Readonly<Record<string, string>>): readonly (readonly [str
 }
 
 describe("the key ring", () => {
-  test("a digest of an older key is still told, and the newest key makes new ones", () => {
+  test("verifies digests of an older key, and creates new ones with the newest key", () => {
     const both = open({ ...K1, ...K2 });
     expect(both.isSame(BASE, KEYS.digest(BASE))).toBe(true);
     expect(both.isSame(secret({ a: "c" }), KEYS.digest(BASE))).toBe(false);
     expect(both.digest(BASE)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
-  test("another key of the same name is another key", () => {
+  test("does not recognize a digest of a different key with the same name", () => {
     const remade = open({ k1: randomBytes(32).toString("base64") });
     expect(remade.isSame(BASE, KEYS.digest(BASE))).toBeUndefined();
   });
@@ -111,11 +111,11 @@ describe("the key ring", () => {
     ["a short key", { k1: base64("short") }],
     ["other names", { key: K1.k1, k0: K1.k1, "k1.txt": K1.k1 }],
     ["no text", { k1: 1 }],
-  ])("%s is no ring", (_what, data) => {
+  ])("finds no usable key in %s", (_what, data) => {
     expect(contentKeys.open({ kind: "Secret", data })).toBeUndefined();
   });
 
-  test("what is made can be opened, and is new each time", () => {
+  test("creates a different usable key each time", () => {
     const [one, other] = [contentKeys.make(), contentKeys.make()];
     expect(open(one).digest(BASE)).not.toBe(open(other).digest(BASE));
   });

@@ -6,7 +6,7 @@ import {
 } from "../../../../src/adapters/external/addresses.ts";
 import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
-describe("O12: addresses to which no name may lead", () => {
+describe("addresses that a host name must not resolve to", () => {
   test.each([
     "0.0.0.0",
     "0.1.2.3",
@@ -37,7 +37,7 @@ describe("O12: addresses to which no name may lead", () => {
     "fe80::1%eth0",
     "febf:ffff::1",
     "ff02::1",
-  ])("%s", (address) => {
+  ])("%s is forbidden", (address) => {
     expect(isForbiddenAddress(address)).toBe(true);
   });
 
@@ -61,11 +61,11 @@ describe("O12: addresses to which no name may lead", () => {
     "64:ff9b::1.1.1.1",
     "fd00::5",
     "fec0::1",
-  ])("%s is none of them", (address) => {
+  ])("%s is allowed", (address) => {
     expect(isForbiddenAddress(address)).toBe(false);
   });
 
-  test("the API server is known in every spelling of its address", () => {
+  test("the API server's address is recognized in every notation", () => {
     const server = ["10.96.0.1", "fd00::1"];
     const asked = ["10.96.0.1", "::ffff:10.96.0.1", "::ffff:a60:1", "fd00:0:0::1", "10.96.0.2"];
     expect(asked.map((address) => isOneOf(address, server))).toEqual([
@@ -78,7 +78,7 @@ describe("O12: addresses to which no name may lead", () => {
   });
 });
 
-describe("O12: hosts that may be asked", () => {
+describe("the host allow list", () => {
   test.each([
     ["https://es.example:9200/", "es.example", true],
     ["https://ES.Example.:9200/", "es.example", true],
@@ -103,7 +103,7 @@ describe("O12: hosts that may be asked", () => {
     expect(checked.ok && isAllowedHost(new URL(url), [checked.value])).toBe(expected);
   });
 
-  test("nothing listed, nobody asked", () => {
+  test("an empty list allows no host", () => {
     expect(isAllowedHost(new URL("https://es.example/"), [])).toBe(false);
   });
 });

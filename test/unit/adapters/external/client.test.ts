@@ -38,6 +38,6 @@ test.each<{ readonly title: string; readonly error: unknown; readonly fault: str
   { title: "a defect", error: new TypeError("x is not a function"), fault: undefined },
   { title: "a defect of Node's", error: errorOf("ERR_INVALID_ARG_TYPE"), fault: undefined },
   { title: "no error", error: "no", fault: undefined },
-])("O12: $title: $fault", ({ error, fault }) => {
+])("classifies $title as $fault", ({ error, fault }) => {
   expect(nameFault(error)).toBe(fault);
 });

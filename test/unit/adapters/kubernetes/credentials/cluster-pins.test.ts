@@ -35,7 +35,7 @@ test("a new current context is not followed, and a new token is", async () => {
   });
 });
 
-test("a changed server is refused until the kubeconfig is restored", async () => {
+test("a changed server is rejected until the kubeconfig is restored", async () => {
   const pins = await startOnDev();
   await writeFile(file, kubeconfig({ dev: PROD }));
   await expect(pins.load(SOURCE)).rejects.toThrow(

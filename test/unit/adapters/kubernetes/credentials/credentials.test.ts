@@ -57,7 +57,7 @@ describe("loadCredentials", () => {
     expect([credentials.server, credentials.headers]).toEqual(["http://127.0.0.1:8001", {}]);
   });
 
-  test("several files are merged, and the first current context counts", async () => {
+  test("several files are merged, and the first current context wins", async () => {
     const folder = await temporaryFolder();
     const [first, second] = [join(folder, "first"), join(folder, "second")];
     await writeFile(first, CLUSTER);
@@ -104,7 +104,7 @@ describe("loadCredentials", () => {
       text: CLUSTER.replace(/server: "[^"]*"/, 'server: "nowhere"'),
       says: 'invalid API server URL ("nowhere")',
     },
-  ])("$what is said in words", async ({ context, text, says }) => {
+  ])("reports $what", async ({ context, text, says }) => {
     const folder = await temporaryFolder();
     const path = join(folder, "kubeconfig");
     await writeFile(path, text);
@@ -113,7 +113,7 @@ describe("loadCredentials", () => {
     await expect(load).rejects.toThrow(`kubeconfig ${path}: ${says}`);
   });
 
-  test("a missing file is said in words", async () => {
+  test("reports a missing file", async () => {
     const load = loadCredentials({
       kind: "kubeconfig",
       files: ["/no/such/file"],
@@ -124,20 +124,20 @@ describe("loadCredentials", () => {
     );
   });
 
-  test("in-cluster outside of a pod is said in words, with what to set instead", async () => {
+  test("reports in-cluster outside a pod, with what to set instead", async () => {
     await expect(loadCredentials({ kind: "in-cluster" })).rejects.toThrow(
       "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig",
     );
   });
 
-  test("a missing token file is named as that, not as a kubeconfig", async () => {
+  test("reports a missing token file as such, not as a missing kubeconfig", async () => {
     const text = `${CLUSTER}users:\n  - { name: u, user: { tokenFile: nowhere } }\n`;
     await expect(loadFrom(await temporaryFolder(), text)).rejects.toThrow(
       /^token file .*nowhere: there is no such file; correct users\[\]\.user\.tokenFile/,
     );
   });
 
-  test("an exec plugin whose token never expires is started once for many requests, and again after a refusal", async () => {
+  test("runs an exec plugin once for a token that never expires, and again after the token is rejected", async () => {
     const folder = await temporaryFolder();
     const log = join(folder, "calls");
     const plugin = join(folder, "plugin.sh");
@@ -160,7 +160,7 @@ describe("loadCredentials", () => {
     expect(await readFile(log, "utf8")).toBe("call\ncall\n");
   });
 
-  test("a plugin that fails is said in words", async () => {
+  test("reports a plugin that fails", async () => {
     const exec = "{ apiVersion: client.authentication.k8s.io/v1, command: /no/such/plugin }";
     const text = `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]\n`;
     const load = loadFrom(await temporaryFolder(), text);

@@ -22,7 +22,7 @@ const OLD_SERVER: Readonly<Record<string, object>> = {
 };
 
 test.each([403, 429, 500, 503])(
-  "an older server is asked group by group; one that says %i hides no other, and has kinds that nobody knows",
+  "without aggregated discovery, a group that returns %i is unavailable and hides no other group",
   async (status) => {
     const api = await startScriptedApi((request, response) => {
       const body = OLD_SERVER[request.url ?? ""];
@@ -47,7 +47,7 @@ test.each([403, 429, 500, 503])(
   },
 );
 
-test("a group that went between two requests has no kinds", async () => {
+test("a group that is removed between two requests has no kinds", async () => {
   const api = await startScriptedApi((request, response) => {
     const body = OLD_SERVER[request.url ?? ""];
     sendJson(response, body === undefined ? { status: 404, body: {} } : { body });
@@ -62,7 +62,7 @@ function group(name: string, version: object): object {
   return { metadata: { name }, versions: [{ version: "v1", ...version }] };
 }
 
-test("a group of which the server knows no kinds now, as its own server is down, is silent", async () => {
+test("a stale group without resources is reported as unavailable", async () => {
   const boats = { resource: "boats", responseKind: { kind: "Boat" } };
   const items = [
     group("fresh.example", { resources: [boats] }),
@@ -80,7 +80,7 @@ test("a group of which the server knows no kinds now, as its own server is down,
   expect(await discovery.find({ group: "silent.example", kind: "Boat" })).toBeUndefined();
 });
 
-test("what can only be read, or only be made, is nothing of which a stack has members", async () => {
+test("a kind that lacks list or patch cannot be a member of a stack", async () => {
   const verbs = { tokens: ["create"], metrics: ["get", "list"], maps: ["list", "patch"] };
   const resources = Object.entries(verbs).map(([name, each]) => ({
     resource: name,
@@ -100,7 +100,7 @@ test("what can only be read, or only be made, is nothing of which a stack has me
   ]);
 });
 
-test("a refused discovery is an error, and is not remembered", async () => {
+test("a failed discovery throws and is not cached", async () => {
   let isBroken = true;
   const api = await startScriptedApi((request, response) => {
     if (isBroken) sendJson(response, { status: 500, body: { message: "starting" } });
@@ -112,7 +112,7 @@ test("a refused discovery is an error, and is not remembered", async () => {
   expect((await discovery.find({ group: "", kind: "Pod" }))?.plural).toBe("pods");
 });
 
-test("fifty missing kinds at once cost one more discovery, and asking again within a second none", async () => {
+test("fifty missing kinds cause one reload, and repeating them within a second causes none", async () => {
   const api = await startScriptedApi((_, response) => {
     sendJson(response, { body: { kind: "APIGroupDiscoveryList", items: [] } });
   });

@@ -7,7 +7,7 @@ import {
   parseResourceList,
 } from "../../../../../src/adapters/kubernetes/discovery/documents.ts";
 
-test("an aggregated document: groups, versions in the server's order, subresources", () => {
+test("parses the groups, ordered versions and subresources of an aggregated document", () => {
   const deployments = {
     resource: "deployments",
     responseKind: { group: "", version: "", kind: "Deployment" },
@@ -44,11 +44,11 @@ test("an aggregated document: groups, versions in the server's order, subresourc
   ]);
 });
 
-test("an older server's answer is not taken for an empty one", () => {
+test("an older server's response is not mistaken for an empty one", () => {
   expect(parseAggregated({ kind: "APIGroupList", groups: [] })).toBeUndefined();
 });
 
-test("a resource list: a status subresource is a resource of its own there", () => {
+test("finds the status subresource among the entries of a resource list", () => {
   const resources = [
     { name: "nodes", kind: "Node", namespaced: false },
     { name: "nodes/status", kind: "Node", namespaced: false },
@@ -60,7 +60,7 @@ test("a resource list: a status subresource is a resource of its own there", () 
   ]);
 });
 
-test("a group list: the preferred version comes first", () => {
+test("puts the preferred version of a group first", () => {
   const versions = [{ version: "v1beta1" }, { version: "v2" }, { version: "v1" }];
   const groups = [{ name: "batch", versions, preferredVersion: { version: "v1" } }];
   expect(parseGroupList({ groups }).map((each) => `${each.group}/${each.version}`)).toEqual([

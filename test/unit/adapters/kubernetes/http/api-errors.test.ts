@@ -4,9 +4,9 @@ import { readRefusal, translate } from "../../../../support/network/refusal-fixt
 const MODIFIED =
   "the object has been modified; please apply your changes to the latest version and try again";
 
-describe("translateRefusal", () => {
+describe("translateApiError", () => {
   test.each([
-    // Somebody wrote meanwhile.
+    // Concurrent writes.
     {
       refusal: "stale-resource-version",
       means: "conflict",
@@ -141,7 +141,7 @@ describe("translateRefusal", () => {
       means: "webhook-failed",
       says: 'Internal error occurred: failed calling webhook "absent.example.com": failed to call webhook: Post "https://127.0.0.1:1/?timeout=2s": dial tcp 127.0.0.1:1: connect: connection refused',
     },
-    // The world.
+    // Permissions, limits and the state of the cluster.
     {
       refusal: "forbidden",
       means: "forbidden",
@@ -194,7 +194,7 @@ describe("translateRefusal", () => {
     expect(`${error.code}: ${error.message}`).toBe(`${means}: X/ns/a: ${says}`);
   });
 
-  test("PodSecurity is admission, not a missing right", () => {
+  test("a PodSecurity violation is invalid, not forbidden", () => {
     const error = translate(readRefusal("pod-security"), { isSecret: false });
     expect(error.code).toBe("invalid");
     expect(error.message).toContain(
@@ -202,7 +202,8 @@ describe("translateRefusal", () => {
     );
   });
 
-  // Who denies chooses the status: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#response
+  // Admission can choose any status:
+  // https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#response
   test.each(
     ["webhook-denies", "policy-denies"].flatMap((refusal) =>
       [400, 401, 403, 404, 409, 410, 413, 422, 429, 500, 503].map((status) => ({
@@ -210,14 +211,14 @@ describe("translateRefusal", () => {
         status,
       })),
     ),
-  )("$refusal with status $status: admission, whose words are kept", ({ refusal, status }) => {
+  )("$refusal with status $status is invalid, and keeps its message", ({ refusal, status }) => {
     const denied = { ...readRefusal(refusal), status, retryAfter: "1" };
     const error = translate(denied, { isSecret: false });
     expect(error.code).toBe("invalid");
     expect(error.message).toMatch(/denied (?:the )?request: (?:images|no downgrade)/);
   });
 
-  test("a value that says immutable does not make a field immutable", () => {
+  test("a value that contains the word immutable does not make the field immutable", () => {
     const message = 'Invalid value: "field is immutable: no": must be a valid label';
     const causes = [{ reason: "FieldValueInvalid", message, field: "metadata.labels" }];
     const body = { message: "is invalid", details: { causes } };
@@ -226,7 +227,7 @@ describe("translateRefusal", () => {
     );
   });
 
-  test("how long the server asks to wait is kept", () => {
+  test("keeps the server's Retry-After", () => {
     const error = translate(readRefusal("kind-not-ready"), { isSecret: false });
     expect([error.retry, error.retryAfterMs]).toEqual(["after-wait", 1_000]);
   });

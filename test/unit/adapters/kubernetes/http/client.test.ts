@@ -5,8 +5,8 @@ import { sendJson, startScriptedApi } from "../../../../support/network/scripted
 const GET = { method: "GET", path: "/api" } as const;
 const WRITE = { method: "PATCH", path: "/api/v1/namespaces/a", body: {} } as const;
 
-describe("HttpClient", () => {
-  test("a refused token is dropped, and the request is sent once more with a fresh one", async () => {
+describe("ApiClient", () => {
+  test("drops a rejected token, and retries once with a fresh one", async () => {
     const seen: (string | undefined)[] = [];
     const api = await startScriptedApi((request, response) => {
       seen.push(request.headers.authorization);
@@ -17,7 +17,7 @@ describe("HttpClient", () => {
     expect(seen).toEqual(["Bearer token-1", "Bearer token-2"]);
   });
 
-  test("a token that stays refused is an answer, not a loop", async () => {
+  test("returns the 401 if the fresh token is rejected too", async () => {
     const api = await startScriptedApi((_, response) =>
       sendJson(response, { status: 401, body: {} }),
     );
@@ -25,7 +25,7 @@ describe("HttpClient", () => {
     expect([api.requests.length, api.loads()]).toEqual([2, 2]);
   });
 
-  test("requests at the same time share one load of the credentials", async () => {
+  test("concurrent requests share one load of the credentials", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await Promise.all(Array.from({ length: 20 }, async () => api.client.send(GET)));
     expect(api.loads()).toBe(1);
@@ -72,7 +72,7 @@ describe("HttpClient", () => {
     expect(api.requests).toEqual(["GET /api", "GET /api", "PATCH /api/v1/namespaces/a"]);
   });
 
-  test("an answer that is no JSON keeps its text as the message", async () => {
+  test("a response that is not JSON keeps its text as the message", async () => {
     const api = await startScriptedApi((_, response) => {
       response.writeHead(502);
       response.end("<html>bad gateway</html>\n");
@@ -81,7 +81,7 @@ describe("HttpClient", () => {
     expect([status, body]).toEqual([502, { message: "<html>bad gateway</html>" }]);
   });
 
-  test("reads, writes, dry runs and watches are counted apart", async () => {
+  test("counts reads, writes and watches, with dry runs as reads", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await api.client.send(GET);
     await api.client.send(WRITE);
@@ -91,7 +91,7 @@ describe("HttpClient", () => {
     expect(api.client.counts()).toEqual({ reads: 2, writes: 1, watches: 1 });
   });
 
-  test("a read waits as long as Retry-After says, and a write is not sent again before then", async () => {
+  test("a read waits for Retry-After, and a write is not sent again before it has passed", async () => {
     const api = await startScriptedApi((_, response) => {
       sendJson(response, {
         status: api.requests.length > 2 ? 200 : 429,
@@ -114,7 +114,7 @@ describe("HttpClient", () => {
     expect((await api.client.send(GET)).status).toBe(200);
   });
 
-  test("after close every request is refused", async () => {
+  test("rejects every request after close", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await api.client.close();
     await expect(api.client.send(GET)).rejects.toThrow("the cluster connection is closed");

@@ -55,7 +55,7 @@ test.each([
     refusal: "immutable-priority-class",
     says: "value: Forbidden: may not be changed in an update.",
   },
-  // What the Service has by now does not fit: a new one would be taken.
+  // The Service's allocated values do not fit the change, but a new Service would be valid.
   {
     refusal: "headless-node-port",
     says: "spec.clusterIPs[0]: Invalid value: \"None\": may not be set to 'None' for NodePort services",
@@ -64,12 +64,12 @@ test.each([
     refusal: "other-ip-family",
     says: 'spec.clusterIPs[0]: Invalid value: "10.0.0.165": expected an IPv6 value as indicated by `ipFamilies[0]`',
   },
-  // Another fault follows from the field that cannot change.
+  // A second error follows from the immutable field.
   {
     refusal: "immutable-job-several",
     says: 'spec.podReplacementPolicy: Unsupported value: "TerminatingOrFailed": supported values: "Failed"; spec.podFailurePolicy: Invalid value: {"Rules":[]}: field is immutable',
   },
-])("$refusal is about a field that cannot be changed", ({ refusal, says }) => {
+])("$refusal is classified as immutable", ({ refusal, says }) => {
   const error = translate(readRefusal(refusal), { isSecret: false });
   expect(`${error.code}: ${error.message}`).toBe(`immutable: X/ns/a: ${says}`);
 });

@@ -12,14 +12,14 @@ test.each([
   { refusal: "secret-invalid-key", means: "invalid", at: " at data[pass word]" },
   { refusal: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
   { refusal: "immutable-secret-type", means: "immutable", at: " at type" },
-])("G5: of a Secret only path and code are kept: $refusal", ({ refusal, means, at }) => {
+])("keeps only the path and code for a Secret: $refusal", ({ refusal, means, at }) => {
   const error = translate(readRefusal(refusal), { isSecret: true });
   expect(error.message).toBe(
     `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,
   );
 });
 
-test("G5: no refusal of any kind, said of a Secret, repeats a value that the answer quotes", () => {
+test("no error about a Secret repeats a value that the response quotes", () => {
   const value = "hunter2-value";
   const messages = everyRefusal().map((fixture) => {
     const text = JSON.stringify(fixture.body)
@@ -33,7 +33,7 @@ test("G5: no refusal of any kind, said of a Secret, repeats a value that the ans
   expect(messages.filter((message) => message.includes(value))).toEqual([]);
 });
 
-test("G5: whatever status admission answers with, its words about a Secret are kept back", () => {
+test("redacts an admission message about a Secret, whatever its status", () => {
   const denials = [400, 401, 403, 404, 409, 410, 413, 422, 429, 500, 503].map((status) => ({
     ...readRefusal("webhook-denies"),
     status,
@@ -42,7 +42,7 @@ test("G5: whatever status admission answers with, its words about a Secret are k
   expect(messages.filter((message) => message.includes("registry"))).toEqual([]);
 });
 
-test("a webhook that refused a Secret is named, its words are not", () => {
+test("names the webhook that rejected a Secret, without its message", () => {
   const error = translate(readRefusal("webhook-denies"), { isSecret: true });
   expect(error.message).toBe(
     'X/ns/a: rejected by admission webhook "deny.example.com" (invalid; message redacted because it may contain Secret values)',

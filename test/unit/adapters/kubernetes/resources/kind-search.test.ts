@@ -22,7 +22,7 @@ function makeKinds(length: number) {
   }));
 }
 
-/** What comes out of a server with one kind for each of the answers: `K0`, `K1`. */
+/** Searches a server that has one kind per response: `K0`, `K1`. */
 async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
@@ -36,7 +36,7 @@ async function kindsOf(answers: readonly JsonAnswer[]): Promise<KindsOf> {
   });
 }
 
-test("what is not there or not kept has no objects; of what may not be listed nobody knows", async () => {
+test("404 and 405 mean that a kind has no objects, and 403 that it is unknown", async () => {
   const answers = [SOME, NONE, ...[403, 404, 405].map((status) => ({ status, body: {} })), SOME];
   expect(await kindsOf(answers)).toEqual({
     kinds: ["K0", "K5"],
@@ -46,7 +46,7 @@ test("what is not there or not kept has no objects; of what may not be listed no
 });
 
 test.each([429, 500, 503])(
-  "a kind whose server says %i did not answer, and hides no other",
+  "a kind whose list returns %i is reported as failed, and hides no other",
   async (status) => {
     const headers = { "retry-after": "0" };
     const silent = { status, body: { message: "not now" }, headers };
@@ -58,7 +58,7 @@ test.each([429, 500, 503])(
   },
 );
 
-test.each([400, 401])("a server that says %i says nothing", async (status) => {
+test.each([400, 401])("status %i fails the whole search", async (status) => {
   const headers = { "retry-after": "0" };
   await expect(kindsOf([SOME, { status, body: { message: "not now" }, headers }])).rejects.toThrow(
     /list of K1/,

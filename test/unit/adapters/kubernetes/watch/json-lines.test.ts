@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { JsonLines } from "../../../../../src/adapters/kubernetes/watch/watch-stream.ts";
 import { ClusterError } from "../../../../../src/core/base/errors.ts";
 
-test("values come out as they went in, wherever the stream is cut", () => {
+test("parses the same values wherever the stream is split", () => {
   fc.assert(
     fc.property(
       fc.array(fc.record({ type: fc.string({ unit: "grapheme" }), count: fc.integer() })),
@@ -25,14 +25,14 @@ test.each([
   expect(new JsonLines().push(Buffer.from(text))).toEqual(values);
 });
 
-test("a line that never ends is refused at 16 MiB", () => {
+test("rejects an unterminated line at 16 MiB", () => {
   const lines = new JsonLines();
   const mebibyte = Buffer.alloc(1024 * 1024, "x");
   for (let n = 0; n < 16; n += 1) lines.push(mebibyte);
   expect(() => lines.push(mebibyte)).toThrow(ClusterError);
 });
 
-test("a line that is no JSON is an outage, not a defect", () => {
+test("a line that is not JSON is a connection error, not an internal error", () => {
   expect(() => new JsonLines().push(Buffer.from("<html>\n"))).toThrow(
     new ClusterError("unreachable", "a watch event is not valid JSON"),
   );
