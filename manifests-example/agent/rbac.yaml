@@ -112,7 +112,7 @@ subjects:
     namespace: lockstep-system
 ---
 # Write access in each namespace where this role is bound. Server-side apply needs "create" and
-# "patch"; pruning needs "delete". To prune claims, add "delete" and list the kind in prune.protected.
+# "patch"; pruning needs "delete". To prune claims, add "delete" and list the kind in prune.allowKinds.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

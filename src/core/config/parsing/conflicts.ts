@@ -25,6 +25,7 @@ export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
     ...findPullRequestFaults(yaml.json, stacks),
     ...stacks.flatMap(findStackFaults),
     ...stacks.flatMap(findSourceConflicts),
+    ...stacks.flatMap(findPruneConflicts),
     ...stacks.flatMap(findHealthFaults),
     ...stacks.flatMap((stack, index) =>
       (["modes", "secrets.templates"] as const)
@@ -225,4 +226,17 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
     );
   }
   return found;
+}
+
+/** The two lists are not merged: a forgotten `protected` would allow deletes that `allowKinds` does not show. */
+function findPruneConflicts(stack: Json, index: number): readonly Conflict[] {
+  const keys = ["allowKinds", "protected"];
+  if (keys.some((key) => valueAt(stack, "prune", key) === undefined)) return [];
+  return [
+    conflictAt(
+      ["stacks", index, "prune", "protected"],
+      "cannot be combined with prune.allowKinds, of which it is an alias",
+      "only allowKinds, with every protected kind that Lockstep may delete",
+    ),
+  ];
 }

@@ -92,7 +92,8 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       isEnabled: written.prune.enabled,
       objectsMax: written.prune.limit.objects,
       percentMax: written.prune.limit.percent,
-      kinds: written.prune.protected,
+      // Validation rejects a stack that sets both keys.
+      kinds: [...written.prune.allowKinds, ...written.prune.protected],
     },
     ownership: {
       allow: written.ownership.allow.map((rule) => ({ ...rule, operation: rule.operation })),

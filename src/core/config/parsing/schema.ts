@@ -208,6 +208,8 @@ const prune = section({
     objects: wholeNumber({ min: 0, max: 100_000 }).default(10),
     percent: wholeNumber({ min: 0, max: 100 }).default(20),
   }).prefault({}),
+  allowKinds: z.array(kind).default([]),
+  /** The earlier name of `allowKinds`. */
   protected: z.array(kind).default([]),
 });
 

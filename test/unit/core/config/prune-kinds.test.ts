@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
+
+function allowedKinds(prune: string): readonly string[] | undefined {
+  const parsed = readConfig(stackWith(`prune: ${prune}`));
+  return parsed.ok ? parsed.value.config.stacks[0]?.prune.kinds : undefined;
+}
+
+test("no protected kind may be pruned by default", () => {
+  expect(allowedKinds("{}")).toEqual([]);
+});
+
+test.each(["allowKinds", "protected"])("prune.%s lists the kinds that may be pruned", (key) => {
+  expect(allowedKinds(`{ ${key}: [PersistentVolumeClaim, Namespace] }`)).toEqual([
+    "PersistentVolumeClaim",
+    "Namespace",
+  ]);
+});
+
+test.each(["allowKinds", "protected"])("prune.%s rejects an invalid kind", (key) => {
+  expect(briefConfig(stackWith(`prune: { ${key}: [apps/v1] }`))).toEqual([
+    expect.stringContaining(`stacks[0].prune.${key}[0] is not a valid kind`),
+  ]);
+});
+
+test.each([
+  ["[Namespace]", "[PersistentVolumeClaim]"],
+  ["[]", "[PersistentVolumeClaim]"],
+  ["[Namespace]", "[]"],
+])("allowKinds: %s together with protected: %s is an error", (allowKinds, alias) => {
+  expect(
+    briefConfig(stackWith(`prune:\n  allowKinds: ${allowKinds}\n  protected: ${alias}`)),
+  ).toEqual([
+    "7:18 stacks[0].prune.protected cannot be combined with prune.allowKinds, of which it is an alias -> only allowKinds, with every protected kind that Lockstep may delete",
+  ]);
+});
