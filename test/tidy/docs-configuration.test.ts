@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
-import { writtenConfig } from "../../src/core/config/parsing/schema.ts";
+import { writtenConfig } from "../../src/core/config/schema/schema.ts";
 import { formatJson } from "../support/documents/format-json.ts";
 import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
 

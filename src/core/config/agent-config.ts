@@ -1,71 +1,80 @@
-import type { Mode } from "../base/mode.ts";
-import type {
-  AutoscalerEntry,
-  EndpointEntry,
-  RecreateEntry,
-} from "../catalogue/schema/integration.ts";
-import type { ReceiverConfig } from "../documents/notification.ts";
+// The configuration as the rest of Lockstep uses it. The types are derived from `schema/schema.ts`, so a new key needs
+// no line here unless `parsing/parser.ts` renames or computes it.
+
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { Association } from "../graph/associations/catalogue.ts";
-import type { VersionPath } from "../graph/declared-version.ts";
-import type { Conventions } from "../manifest/files/conventions.ts";
 import type { AllowRule } from "../ownership/rules/allow-rules.ts";
 import { compilePattern } from "../ownership/rules/field-managers.ts";
-import type { IgnoreRule } from "../released/released-path.ts";
-import type {
-  DecryptionSettings,
-  HelmSettings,
-  RemoteHost,
-  RemoteSettings,
-} from "../render/settings.ts";
+import type { HelmSettings, RemoteHost, RemoteSettings } from "../render/settings.ts";
 import type { RestartSettings } from "../restart/rules.ts";
-import type { HealthRule } from "../rollout/health-rule.ts";
 import type { SourceRef } from "../source/ref.ts";
+import type { WrittenConfig, WrittenStack } from "./schema/schema.ts";
 
-/** The normalised configuration. Times are milliseconds; paths are as written, relative to the file. */
-export interface AgentConfig {
+export type { Listen } from "./values/network.ts";
+
+type Immutable<Value> = { readonly [Key in keyof Value]: Immutable<Value[Key]> };
+
+/** A section of the schema without the keys that normalisation replaces. */
+type Without<Section, Key extends keyof Section> = Immutable<Omit<Section, Key>>;
+
+/** The normalised configuration. Times are in milliseconds. Paths are as written, relative to the file. */
+export interface AgentConfig extends Without<WrittenConfig, "cluster" | "stacks"> {
   readonly cluster: ClusterConfig;
-  readonly agent: {
-    /** Field manager and value of `watched-by`. */
-    readonly name: string;
-    readonly renamedFrom: readonly string[];
-    readonly namespace: string;
-    readonly workDir: string;
-    readonly page: Listen;
-    readonly probes: Listen;
-    readonly hooks?: HooksConfig | undefined;
-    /** Requests to the cluster at the same time. */
-    readonly concurrency: number;
-  };
   readonly stacks: readonly StackConfig[];
 }
 
-export interface Listen {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Where forges say that something happened. */
-export interface HooksConfig {
-  readonly listen: Listen;
-  /** One of the two is there. */
-  readonly secretFile?: string | undefined;
-  readonly secretEnv?: string | undefined;
-}
+/** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */
+export type HooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
 
 export type ExternalHost = RemoteHost;
 
-export interface ClusterConfig {
-  readonly name: string;
-  readonly connect: "embedded" | "in-cluster" | "kubeconfig";
-  readonly kubeconfig?: string | undefined;
-  readonly context?: string | undefined;
-  readonly embedded: {
-    /** A loopback address; port 0 lets the system choose. */
-    readonly listen: Listen;
-    /** From the start of a pod to its being ready. */
+export interface ClusterConfig extends Without<WrittenConfig["cluster"], "embedded"> {
+  readonly embedded: Without<WrittenConfig["cluster"]["embedded"], "podStart"> & {
+    /** How long a simulated pod takes to become ready. */
     readonly podStartMs: number;
   };
+}
+
+export interface StackConfig
+  extends NormalisedStackKeys,
+    Without<WrittenStack, keyof NormalisedStackKeys & keyof WrittenStack> {}
+
+/** The keys of a stack whose shape differs from the file's. */
+interface NormalisedStackKeys {
+  readonly source: SourceConfig;
+  /** `source.allowHosts` and `source.credentials`. */
+  readonly remotes: RemoteSettings;
+  readonly helm: HelmSettings;
+  readonly promote?: PromoteConfig | undefined;
+  /** Impersonated in every request for the stack's objects. */
+  readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
+  readonly gates: Without<WrittenStack["gates"], "progressDeadline"> & {
+    readonly progressDeadlineMs: number;
+  };
+  /** Includes the entries of `secrets.references`. */
+  readonly associations: readonly Association[];
+  readonly external: Without<WrittenStack["external"], "poll"> & { readonly pollMs: number };
+  readonly prune: {
+    readonly isEnabled: boolean;
+    readonly objectsMax: number;
+    readonly percentMax: number;
+    /** `prune.allowKinds`: the protected kinds that may be pruned. */
+    readonly kinds: readonly string[];
+  };
+  readonly ownership: Without<WrittenStack["ownership"], "strict"> & {
+    readonly isStrict?: boolean;
+  };
+  readonly fights: FightRules;
+  /** The forge whose pull requests are previewed; `undefined` if previews are off. */
+  readonly previews?: PullRequestConfig | undefined;
+  readonly secrets: RestartSettings;
+  readonly reports: ReportsConfig;
+}
+
+export interface SourceConfig
+  extends SourceRef,
+    Without<WrittenStack["source"], "allowHosts" | "credentials" | "githubApp"> {
+  readonly githubApp?: GitHubAppConfig | undefined;
 }
 
 export interface PromoteConfig {
@@ -75,171 +84,41 @@ export interface PromoteConfig {
   readonly head: string | undefined;
 }
 
-export interface StackConfig {
-  readonly name: string;
-  /** Earlier names: what belongs to them moves to this one. */
-  readonly renamedFrom: readonly string[];
-  readonly source: SourceConfig;
-  /** Absent: variable expressions are ordinary text. */
-  readonly substitute?: SubstituteConfig | undefined;
-  readonly dependsOn?: readonly string[] | undefined;
-  readonly promote?: PromoteConfig | undefined;
-  readonly helm: HelmSettings;
-  /** `undefined`: nothing is decrypted. */
-  readonly decryption?: DecryptionSettings | undefined;
-  /** `source.allowHosts` and `source.credentials`. */
-  readonly remotes: RemoteSettings;
-  /** For namespaced objects that name none. */
-  readonly namespace: string;
-  /** node-cron expression: look at least this often. */
-  readonly schedule: string;
-  /** Impersonated in every request for the stack's objects. */
-  readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
-  /** An empty list allows everything. */
-  readonly allow?:
-    | { readonly namespaces: readonly string[]; readonly kinds: readonly string[] }
-    | undefined;
-  readonly mode: Mode;
-  /** Of single kinds (`Deployment.apps`), each there once. */
-  readonly modes: readonly { readonly kind: string; readonly mode: Mode }[];
-  /** Whether a label on a live object keeps us from writing it. */
-  readonly allowSkip: boolean;
-  /** Labels that mean the same as `lockstep.dev/skip-reconciliation`. */
-  readonly skipLabels: readonly string[];
-  readonly apply: {
-    readonly preflight: boolean;
-    readonly neverRecreate?: readonly RecreateEntry[] | undefined;
-  };
-  readonly gates: {
-    readonly progressDeadlineMs: number;
-    readonly unknownVersion: "hold" | "allow";
-  };
-  readonly associations: readonly Association[];
-  readonly health: readonly WrittenHealth[];
-  readonly external: {
-    /** Hosts outside the cluster that may be asked for a version. */
-    readonly allow: readonly ExternalHost[];
-    /** Between two questions to the same one. */
-    readonly pollMs: number;
-    readonly endpoints?: readonly EndpointEntry[] | undefined;
-  };
-  readonly prune: {
-    readonly isEnabled: boolean;
-    readonly objectsMax: number;
-    readonly percentMax: number;
-    /** Kinds that are protected otherwise. */
-    readonly kinds: readonly string[];
-  };
-  readonly ownership: {
-    readonly allow: readonly WrittenAllowRule[];
-    /** Paths that are otherwise never touched. */
-    readonly revert: readonly string[];
-    readonly isStrict?: boolean;
-    readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
-  };
-  readonly ignore: readonly WrittenIgnoreRule[];
-  readonly fights: FightRules;
-  /** The forge whose pull requests are previewed; `undefined` if previews are off. */
-  readonly previews?: PullRequestConfig | undefined;
-  readonly notifications?: readonly ReceiverConfig[] | undefined;
-  readonly secrets: RestartSettings;
-  readonly reports: {
-    readonly path: string;
-    /** With `{cluster}` and `{stack}` already filled in. */
-    readonly branch: string;
-    readonly everyMs: number;
-    /** How long a drift of a person that was reverted is still offered in the pull request. */
-    readonly offerMs: number;
-    /** More field managers behind whom a person is assumed; patterns as in an allow rule. */
-    readonly people: readonly string[];
-    /** Whether reports and pull requests show the values of fields. */
-    readonly values: boolean;
-    /** Who commits; `undefined`: the agent, under a name made of its own and the cluster's. */
-    readonly author: { readonly name: string; readonly email: string } | undefined;
-    /** Lines `Token: value` at the end of each commit's message. */
-    readonly trailers: readonly string[];
-    /** A private key that signs the commits. */
-    readonly signingKeyFile: string | undefined;
-    readonly pullRequest: PullRequestConfig | undefined;
-  };
+/** In `branch`, `{cluster}` and `{stack}` are already filled in. */
+interface ReportsConfig
+  extends Without<WrittenStack["reports"], "every" | "offer" | "pullRequest"> {
+  readonly everyMs: number;
+  /** How long a reverted manual edit stays in the pull request. */
+  readonly offerMs: number;
+  readonly pullRequest: PullRequestConfig | undefined;
 }
 
-/** Where and how the stack's pull request is opened. */
-export interface PullRequestConfig {
-  readonly forge: "gitea" | "github" | "gitlab";
-  /** Base of the API, without a slash at its end. */
+type WrittenPullRequest = NonNullable<WrittenStack["reports"]["pullRequest"]>;
+
+/** Where and how the stack's pull request is opened. Exactly one of `githubApp`, `tokenFile` and `tokenEnv` is set. */
+export interface PullRequestConfig
+  extends Without<WrittenPullRequest, "forge" | "api" | "repository"> {
+  readonly forge: NonNullable<WrittenPullRequest["forge"]>;
+  /** The base URL of the API, without a trailing slash. */
   readonly api: string;
-  /** `owner/name`; at GitLab with groups before it. */
+  /** `owner/name`. On GitLab, the owner may be a path of groups. */
   readonly repository: string;
-  /** Named by the cluster and the stack; nobody else's. */
+  /** The head branch. Its name includes the cluster and the stack, so no other stack uses it. */
   readonly branch: string;
-  /** One of the three is there. */
   readonly githubApp?: GitHubAppConfig | undefined;
-  readonly tokenFile: string | undefined;
-  readonly tokenEnv: string | undefined;
-  readonly caFile: string | undefined;
-  readonly labels: readonly string[];
-  /** RBAC and admission webhooks are offered, too. */
-  readonly includeRights: boolean;
 }
 
 /** `source.githubApp`, with the repository on which the app is installed. */
-export interface GitHubAppConfig extends Pick<PullRequestConfig, "api" | "repository" | "caFile"> {
-  readonly appId: number;
-  readonly privateKeyFile: string;
-}
+export type GitHubAppConfig = Immutable<NonNullable<WrittenStack["source"]["githubApp"]>> &
+  Pick<PullRequestConfig, "api" | "repository" | "caFile">;
 
-/** An entry of `health`; each kind is there once. */
-export interface WrittenHealth extends HealthRule {
-  /** `Kind.group` */
-  readonly kind: string;
-  readonly version: VersionPath | undefined;
-}
+/** An entry of `health`. Each kind appears at most once. */
+export type WrittenHealth = StackConfig["health"][number];
 
-/** A rule of `ownership.allow`; `manager` is an exact name, `prefix*` or `/regex/` (checked to compile). */
-interface WrittenAllowRule extends Omit<AllowRule, "manager" | "integration"> {
-  readonly manager: string;
-}
+/** An entry of `ignore`. */
+export type WrittenIgnoreRule = StackConfig["ignore"][number];
 
-/** A rule of `ignore`; `manager` as in an allow rule. */
-export interface WrittenIgnoreRule extends Pick<IgnoreRule, "kinds" | "names" | "path"> {
-  readonly manager?: string | undefined;
-  /** RFC 3339. */
-  readonly until?: string | undefined;
-}
-
-export interface SourceConfig extends SourceRef {
-  /** An HTTPS or SSH URL, or a folder (bare or not) relative to the config file. */
-  readonly url: string;
-  readonly githubApp?: GitHubAppConfig | undefined;
-  /** The tool whose rules for excluding files apply. */
-  readonly conventions?: Conventions | undefined;
-  /** The repository may lag behind the commit that the cluster records. */
-  readonly mirror?: boolean | undefined;
-  readonly sshKeyFile?: string | undefined;
-  readonly knownHostsFile?: string | undefined;
-  /** When set, only commits signed by a key in this file are read. */
-  readonly verify?: { readonly keysFile: string } | undefined;
-  /** `.` or a folder in the repository, without slashes at its ends. */
-  readonly path: string;
-  readonly username?: string | undefined;
-  readonly tokenFile?: string | undefined;
-  readonly tokenEnv?: string | undefined;
-  readonly caFile?: string | undefined;
-}
-
-/** `stacks[].substitute` */
-interface SubstituteConfig {
-  readonly vars: Readonly<Record<string, string>>;
-  readonly from: readonly {
-    readonly kind: "ConfigMap" | "Secret";
-    readonly name: string;
-    readonly namespace?: string | undefined;
-    readonly optional: boolean;
-  }[];
-}
-
-/** A rule of `ownership.allow` in the form in which it is asked. The config has checked that its pattern compiles. */
-export function compileAllowRule(written: WrittenAllowRule): AllowRule {
-  return { ...written, manager: compilePattern(written.manager) };
+/** Compiles an entry of `ownership.allow`. Validation has already checked its `manager` pattern. */
+export function compileAllowRule(written: StackConfig["ownership"]["allow"][number]): AllowRule {
+  return { ...written, operation: written.operation, manager: compilePattern(written.manager) };
 }

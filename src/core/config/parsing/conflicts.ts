@@ -1,8 +1,9 @@
 import type { Problem } from "../../base/problem.ts";
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../object/json.ts";
 import { isSshUrl } from "../../source/address.ts";
-import type { Listen } from "../agent-config.ts";
+import { DEFAULTS } from "../values/defaults.ts";
 import { findStackBranches, isSameRef } from "../values/git.ts";
+import type { Listen } from "../values/network.ts";
 import { parseListen } from "../values/network.ts";
 import { CHECK_TEXT } from "../values/text.ts";
 import { type Conflict, conflictAt, twoSourcesAt } from "./issues.ts";
@@ -78,8 +79,8 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
   ) {
     found.push(twoSourcesAt(["stacks", index, "source"], "token"));
   }
-  const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? ".");
-  const reports = CHECK_TEXT.folder(textAt(stack, "reports", "path") ?? "drift-reports");
+  const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? DEFAULTS.sourcePath);
+  const reports = CHECK_TEXT.folder(textAt(stack, "reports", "path") ?? DEFAULTS.reportPath);
   if (
     source.ok &&
     reports.ok &&
@@ -97,10 +98,14 @@ function findStackFaults(stack: Json, index: number): readonly Conflict[] {
   return found;
 }
 
+function listenOr(written: string | undefined, fallback: Listen): Listen | undefined {
+  return written === undefined ? fallback : parseListen(written);
+}
+
 function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined> {
   return {
-    page: parseListen(textAt(config, "agent", "page") ?? "127.0.0.1:8080"),
-    probes: parseListen(textAt(config, "agent", "probes") ?? "0.0.0.0:8081"),
+    page: listenOr(textAt(config, "agent", "page"), DEFAULTS.page),
+    probes: listenOr(textAt(config, "agent", "probes"), DEFAULTS.probes),
   };
 }
 
@@ -181,7 +186,7 @@ function findSecretFaults(hooks: Json): readonly Conflict[] {
 }
 
 function findPortFaults(config: Json, hooks: Json): readonly Conflict[] {
-  const own = parseListen(textAt(hooks, "listen") ?? "0.0.0.0:8082");
+  const own = listenOr(textAt(hooks, "listen"), DEFAULTS.webhooks);
   // Port 0 is another one each time.
   if (own === undefined || own.port === 0) return [];
   const isWritten = valueAt(hooks, "listen") !== undefined;

@@ -3,7 +3,7 @@ import type { Problem } from "../../base/problem.ts";
 import { suggestKey } from "../../base/spelling.ts";
 import { DID_YOU_MEAN } from "../../base/stored-phrases.ts";
 import { isJsonObject, type Step, textAt } from "../../object/json.ts";
-import { readIssueNote } from "./fields.ts";
+import { readIssueNote } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
 
 const SECRET_KEY =

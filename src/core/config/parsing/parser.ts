@@ -9,12 +9,12 @@ import type {
   PullRequestConfig,
   StackConfig,
 } from "../agent-config.ts";
+import { type WrittenConfig, type WrittenStack, writtenConfig } from "../schema/schema.ts";
 import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf, fillBranch } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
 import { comparePlaces, locateYaml } from "./locations.ts";
-import { type WrittenConfig, type WrittenStack, writtenConfig } from "./schema.ts";
 
 /** A config that can be used, and what its author should know. */
 interface ParsedConfig {
@@ -45,16 +45,19 @@ export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
 }
 
 function normalise(written: WrittenConfig): AgentConfig {
-  const { listen, podStart } = written.cluster.embedded;
+  const { podStart, ...embedded } = written.cluster.embedded;
   return {
-    cluster: { ...written.cluster, embedded: { listen, podStartMs: podStart } },
+    cluster: { ...written.cluster, embedded: { ...embedded, podStartMs: podStart } },
     agent: written.agent,
     stacks: written.stacks.map((stack) => normaliseStack(stack, written.cluster.name)),
   };
 }
 
 function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
-  const { reports, gates } = written;
+  const { progressDeadline, ...gates } = written.gates;
+  const { poll, ...external } = written.external;
+  const { strict, ...ownership } = written.ownership;
+  const { every, offer, ...reports } = written.reports;
   const { allowHosts, credentials, ...source } = written.source;
   return {
     ...written,
@@ -76,18 +79,10 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       namespace: written.namespace,
       ...written.serviceAccount,
     },
-    gates: { progressDeadlineMs: gates.progressDeadline, unknownVersion: gates.unknownVersion },
+    // Keep the key order of `gates` and `prune`: it is part of the fingerprint that preview comments store.
+    gates: { progressDeadlineMs: progressDeadline, ...gates },
     associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
-    health: written.health.map((entry) => ({
-      ...entry,
-      failed: entry.failed,
-      version: entry.version,
-    })),
-    external: {
-      allow: written.external.allow,
-      pollMs: written.external.poll,
-      endpoints: written.external.endpoints,
-    },
+    external: { ...external, pollMs: poll },
     prune: {
       isEnabled: written.prune.enabled,
       objectsMax: written.prune.limit.objects,
@@ -95,37 +90,17 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
       // Validation rejects a stack that sets both keys.
       kinds: [...written.prune.allowKinds, ...written.prune.protected],
     },
-    ownership: {
-      allow: written.ownership.allow.map((rule) => ({ ...rule, operation: rule.operation })),
-      revert: written.ownership.revert,
-      autoscalers: written.ownership.autoscalers,
-      ...(written.ownership.strict && { isStrict: true }),
-    },
+    ownership: { ...ownership, ...(strict && { isStrict: true }) },
     previews: normalisePreviews(written, cluster),
     fights: normaliseFights(written.fights),
     secrets: normaliseSecrets(written.secrets),
     reports: {
-      ...normaliseReports(reports, { cluster, stack: written.name }),
+      ...reports,
+      branch: fillBranch(reports.branch, { cluster, stack: written.name }),
+      everyMs: every,
+      offerMs: offer,
       pullRequest: normalisePullRequest(written, cluster),
     },
-  };
-}
-
-function normaliseReports(
-  written: WrittenStack["reports"],
-  names: { readonly cluster: string; readonly stack: string },
-): Omit<StackConfig["reports"], "pullRequest"> {
-  const { path, branch, every, offer, people, author, trailers } = written;
-  return {
-    path,
-    branch: fillBranch(branch, names),
-    everyMs: every,
-    offerMs: offer,
-    people,
-    values: written.values,
-    author,
-    trailers,
-    signingKeyFile: written.signingKeyFile,
   };
 }
 
@@ -135,8 +110,8 @@ function normaliseSecrets(written: WrittenStack["secrets"]): StackConfig["secret
   return { ...rest, windowMs: window };
 }
 
-function normaliseFights({ budget, window, onBudget }: WrittenStack["fights"]): FightRules {
-  return { budget, windowMs: window, onBudget };
+function normaliseFights({ window, ...rest }: WrittenStack["fights"]): FightRules {
+  return { ...rest, windowMs: window };
 }
 
 /** A configuration file that cannot be had. @param what why, as a sentence about it. */

@@ -1,9 +1,8 @@
 import { parseSshAddress } from "../../source/address.ts";
-import type { PullRequestConfig } from "../agent-config.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkExternalHost, isLoopback } from "./network.ts";
 
-type Forge = PullRequestConfig["forge"];
+type Forge = (typeof FORGES)[number];
 
 export interface ForgeAddress {
   readonly forge?: Forge | undefined;

@@ -1,6 +1,7 @@
 import { type Json, textAt } from "../../object/json.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../../source/address.ts";
 import { type Checked, invalid } from "./checked.ts";
+import { DEFAULTS } from "./defaults.ts";
 import { isLoopback } from "./network.ts";
 
 /**
@@ -177,8 +178,8 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
   return {
     index,
     url: repositoryOf(url),
-    source: textAt(stack, "source", "branch") ?? "main",
-    ledger: fillBranch(textAt(stack, "reports", "branch") ?? "lockstep/{cluster}/{stack}", names),
+    source: textAt(stack, "source", "branch") ?? DEFAULTS.sourceBranch,
+    ledger: fillBranch(textAt(stack, "reports", "branch") ?? DEFAULTS.reportBranch, names),
     adopt: adoptBranchOf(names),
   };
 }

@@ -1,5 +1,10 @@
-import type { ExternalHost, Listen } from "../agent-config.ts";
+import type { RemoteHost } from "../../render/settings.ts";
 import { type Checked, invalid } from "./checked.ts";
+
+export interface Listen {
+  readonly host: string;
+  readonly port: number;
+}
 
 /** Names and addresses of this machine that are everywhere the same; an IPv6 address without its brackets. */
 export const LOOPBACK_HOSTS: readonly string[] = ["127.0.0.1", "::1", "localhost"];
@@ -32,7 +37,7 @@ const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
 const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
 
 /** An entry of `external.allow`: a host, or a host and a port; no patterns, and addresses only in their usual spelling. */
-export function checkExternalHost(text: string): Checked<ExternalHost> {
+export function checkExternalHost(text: string): Checked<RemoteHost> {
   const { six = "", name = "", port } = FORM.exec(text)?.groups ?? {};
   const host = six === "" ? checkName(name) : six;
   if (host === "" || Number(port ?? 1) > 65_535) {

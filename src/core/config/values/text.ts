@@ -1,8 +1,8 @@
 import { parseGate } from "../../graph/model/edge.ts";
 import { isKindName, parseKind } from "../../object/object-id.ts";
-import type { Listen } from "../agent-config.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
+import type { Listen } from "./network.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
 /** The checks of texts that need one line each, by what the text is. */

@@ -7,8 +7,11 @@ function reportsOf(lines: string): unknown {
 }
 
 test("by default the agent commits under its own name, adds nothing and signs nothing", () => {
-  expect(reportsOf("reports: {}")).toMatchObject({
+  expect(reportsOf("reports: {}")).toEqual({
+    path: "drift-reports",
     branch: "lockstep/demo/shop",
+    everyMs: 300_000,
+    values: true,
     offerMs: 604_800_000,
     people: [],
     pullRequest: undefined,

@@ -22,8 +22,9 @@ describe("health", () => {
         failed: { kind: "comparison" },
         version: { declared: { text: "spec.image.tag" }, running: { text: "status.image" } },
       },
-      { kind: "Ingress.networking.k8s.io", ready: { kind: "exists" }, failed: undefined },
+      { kind: "Ingress.networking.k8s.io", ready: { kind: "exists" } },
     ]);
+    expect(health?.[1]?.failed).toBeUndefined();
   });
 
   test.each([

@@ -3,6 +3,7 @@ import { MODES } from "../../base/mode.ts";
 import { SELECTORS } from "../../catalogue/schema/integration.ts";
 import { CONVENTIONS } from "../../manifest/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
+import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
 import {
   checkForgeApi,
@@ -80,7 +81,7 @@ const cluster = section({
 });
 
 const hooks = section({
-  listen: listen.default({ host: "0.0.0.0", port: 8082 }),
+  listen: listen.default(DEFAULTS.webhooks),
   secretFile: plain.optional(),
   secretEnv: plain.optional(),
 });
@@ -90,8 +91,8 @@ const agent = section({
   renamedFrom: z.array(plain).default([]),
   namespace: label.default("lockstep-system"),
   workDir: plain.default(".lockstep"),
-  page: listen.default({ host: "127.0.0.1", port: 8080 }),
-  probes: listen.default({ host: "0.0.0.0", port: 8081 }),
+  page: listen.default(DEFAULTS.page),
+  probes: listen.default(DEFAULTS.probes),
   hooks: hooks.optional(),
   concurrency: wholeNumber({ min: 1, max: 256 }).default(16),
 });
@@ -115,11 +116,11 @@ const helm = section({
 
 const source = section({
   url: text(checkSourceUrl),
-  branch: text(checkBranch).default("main"),
+  branch: text(checkBranch).default(DEFAULTS.sourceBranch),
   tag: text(checkTag).optional(),
   semver: text(checkSemverRange).optional(),
   commit: text(checkCommit).optional(),
-  path: text(CHECK_TEXT.folder).default("."),
+  path: text(CHECK_TEXT.folder).default(DEFAULTS.sourcePath),
   conventions: z.enum(CONVENTIONS).optional(),
   username: plain.optional(),
   tokenFile: plain.optional(),
@@ -264,8 +265,8 @@ const pullRequest = section({
 });
 
 const reports = section({
-  path: text(CHECK_TEXT.reportFolder).default("drift-reports"),
-  branch: text(CHECK_TEXT.branchPattern).default("lockstep/{cluster}/{stack}"),
+  path: text(CHECK_TEXT.reportFolder).default(DEFAULTS.reportPath),
+  branch: text(CHECK_TEXT.branchPattern).default(DEFAULTS.reportBranch),
   every: text(checkDuration("1s", "168h")).default(300_000),
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
   people: z.array(text(checkManagerPattern)).default([]),

@@ -1,0 +1,10 @@
+/** Defaults that the schema shares with the conflict checks, which read the file before defaults are filled in. */
+export const DEFAULTS = {
+  page: { host: "127.0.0.1", port: 8080 },
+  probes: { host: "0.0.0.0", port: 8081 },
+  webhooks: { host: "0.0.0.0", port: 8082 },
+  sourceBranch: "main",
+  sourcePath: ".",
+  reportBranch: "lockstep/{cluster}/{stack}",
+  reportPath: "drift-reports",
+} as const;
