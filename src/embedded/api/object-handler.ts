@@ -25,7 +25,6 @@ import type { ToldLines } from "./watch/watch-events.ts";
 import { readWatchOptions } from "./watch/watch-options.ts";
 import { startWatch, type WatchClient } from "./watch/watch-stream.ts";
 
-/** A request about objects, with its body. */
 interface ObjectsRequest {
   readonly request: ApiRequest;
   readonly target: ObjectsTarget;
@@ -33,18 +32,17 @@ interface ObjectsRequest {
   readonly body: Buffer;
 }
 
-/** What a request about objects is carried out with. */
 interface ObjectsContext {
   readonly world: World;
   readonly protobuf: ProtobufDecoder;
 }
 
-/** Carries a request out. @throws {StatusError} when it is refused. */
+/** @throws {StatusError} */
 export function answerObjects(asked: ObjectsRequest, context: ObjectsContext): Reply {
   const { request, target, verb } = asked;
   const { world } = context;
   const { resource, namespace, subresource } = target;
-  // Custom kinds take a create at the path of an object as well; what it is called says the body.
+  // Custom kinds also accept a create at an object's path, and take the name from the body.
   const name = verb === "create" && subresource === "" ? "" : target.name;
   const { isCustom } = resource;
   const { query, userAgent } = request;
@@ -60,7 +58,7 @@ export function answerObjects(asked: ObjectsRequest, context: ObjectsContext): R
   return replyOf(answer, { asked, form, now: world.now() });
 }
 
-/** The body as text, whatever it was sent as. @throws {StatusError} 400. */
+/** The body as text, with protobuf converted to JSON. @throws {StatusError} 400. */
 function textOf(
   { request, target, body }: ObjectsRequest,
   { protobuf }: ObjectsContext,
@@ -95,7 +93,7 @@ function replyOf(
   return warning.length === 0 ? reply : { ...reply, headers: { warning } };
 }
 
-/** What the answer is shaped as; `undefined` when it has one shape only. */
+/** The resource that formats the result, or `undefined` if the result is always sent as it is. */
 function shapedAs({ resource, subresource }: ObjectsTarget): ShapedResource | undefined {
   switch (subresource) {
     case "":
@@ -120,7 +118,11 @@ interface WatchContext {
   readonly onDefect: (error: unknown) => void;
 }
 
-/** Begins a watch. @returns the function that ends it. @throws {StatusError} when it is refused. */
+/**
+ * Starts a watch, and returns a function that ends it.
+ *
+ * @throws {StatusError}
+ */
 export function answerWatch(
   { request, target }: Omit<ObjectsRequest, "body" | "verb">,
   client: WatchClient,
@@ -137,7 +139,8 @@ export function answerWatch(
     namespace,
     options,
     told,
-    // The ages in a table are those of the moment, and its first line is longer.
+    // Table lines cannot be shared: ages depend on the time, and only the first line has the
+    // columns.
     form: form.shape === "table" ? undefined : `${form.shape} ${form.version}`,
     onDefect,
     selects: (object: JsonObject) =>
@@ -150,10 +153,8 @@ export function answerWatch(
 
 type Included = "None" | "Metadata" | "Object";
 
-/** What of a resource an answer is shaped by. */
 type ShapedResource = Pick<Resource, "group" | "version" | "kind" | "isCustom" | "columns">;
 
-/** What an answer is shaped for. */
 interface Shaping {
   readonly form: Form;
   readonly resource: ShapedResource;
@@ -165,9 +166,10 @@ interface Shaping {
 const INCLUDED: readonly Included[] = ["None", "Metadata", "Object"];
 
 /**
- * Brings an object or a list into the shape that was asked for: as it is, as a table, or with nothing but metadata. A
- * `Status` stays what it is.
- * @throws {StatusError} 406 when a list is asked for and there is an object, or the other way round.
+ * Converts an object or list to the requested shape: unchanged, a table, or metadata only. A
+ * `Status` is never converted.
+ *
+ * @throws {StatusError} 406 if a list shape is requested for an object, or the reverse.
  */
 export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
   const { resource, form } = shaping;
@@ -183,7 +185,7 @@ export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
       kind: "PartialObjectMetadataList",
       apiVersion: `meta.k8s.io/${form.version}`,
       metadata: listMetadata(body),
-      // An empty list of Go is null.
+      // Go encodes a nil slice as null.
       items: items.length === 0 ? null : items.map((item) => partialMetadata(item, form.version)),
     };
   }
@@ -193,7 +195,10 @@ export function shapeAnswer(body: JsonObject, shaping: Shaping): JsonObject {
   return partialMetadata(body, form.version);
 }
 
-/** One object of a watch; `undefined` when a list is asked for. Columns are described once, with the first. */
+/**
+ * Formats one watch event's object, or returns `undefined` for a list shape. Only the first table
+ * has column definitions.
+ */
 export function shapeEvent(
   object: JsonObject,
   { isFirst, ...shaping }: Shaping & { readonly isFirst: boolean },
@@ -233,7 +238,7 @@ function tableOf(
   });
 }
 
-/** Items of a list leave out what the list says; rows of a table do not. */
+/** List items omit apiVersion and kind, but table rows include them. */
 function withType(item: JsonObject, resource: ShapedResource): JsonObject {
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), ...item };
 }
@@ -242,7 +247,7 @@ function isList(body: JsonObject): boolean {
   return isJsonList(body["items"]) && textAt(body, "kind")?.endsWith("List") === true;
 }
 
-/** What of the metadata of an object or a list is metadata of a list. */
+/** The list metadata for an object or a list. */
 function listMetadata(body: JsonObject): JsonObject {
   const { resourceVersion, continue: more, remainingItemCount } = objectAt(body, "metadata") ?? {};
   return {
@@ -263,7 +268,7 @@ function wrongShape(
   });
 }
 
-/** The type as the real server's code names it. */
+/** The Go type name that the real server's message uses. */
 function goType(body: JsonObject, { group, isCustom }: ShapedResource): string {
   if (isCustom) return isList(body) ? "unstructured.UnstructuredList" : "unstructured.Unstructured";
   const folder = group === "" ? "core" : group.split(".")[0];

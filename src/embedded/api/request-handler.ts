@@ -27,7 +27,7 @@ export interface RequestContext {
   readonly onDefect: (error: unknown) => void;
   readonly backlog: Backlog;
   readonly told: ToldLines;
-  /** What ends each watch that runs. */
+  /** The stop functions of the running watches. */
   readonly watches: Set<() => void>;
 }
 
@@ -35,17 +35,20 @@ const WATCHES_MAX = 500;
 
 const NO_BODY = Buffer.alloc(0);
 const NOT_FOUND = "404 page not found\n";
-/** Methods whose body is not looked at. */
+/** Methods whose body is ignored. */
 const BODILESS = ["GET", "HEAD", "OPTIONS"];
 
-/** Answers one request, whatever it is. Never rejects: a defect is handed to `onDefect`, the client only learns that there is one. */
+/**
+ * Handles any request, and never rejects. An internal error goes to `onDefect`, and the client gets
+ * a generic 500.
+ */
 export async function answerRequest(
   message: IncomingMessage,
   response: ServerResponse,
   context: RequestContext,
 ): Promise<void> {
   const request = readHead(message);
-  // A client that leaves is not our problem.
+  // Ignore errors from a client that has disconnected.
   response.on("error", () => {});
   const outlet = new Outlet(response, context.backlog);
   const client = { response, outlet };
@@ -60,7 +63,7 @@ export async function answerRequest(
       sendReply(client, refusalReply(refusals.internal(), request));
     }
   } finally {
-    // What is still to come of a body that nobody read.
+    // Discard any unread body.
     message.resume();
   }
 }
@@ -125,7 +128,9 @@ async function answerTarget(
   return answerObjects({ request, target, verb, body }, context);
 }
 
-/** Refusals carry it as well; a reply with more warnings names all of them. */
+/**
+ * Set early, so that error responses have it too. A reply with more warnings replaces the header.
+ */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
   const deprecated = deprecationOf(resource);
   if (deprecated !== undefined) response.setHeader("warning", warningHeaders([deprecated]));

@@ -6,7 +6,6 @@ const NO_TEXT: Target = { kind: "nothing", form: "text" };
 const VERSION: Target = { kind: "about", document: { kind: "version" } };
 const NO_STATUS: Target = { kind: "nothing", form: "status" };
 
-/** Group, version and what follows them in a path. */
 interface Below {
   readonly group: string;
   readonly version: string;
@@ -14,8 +13,9 @@ interface Below {
 }
 
 /**
- * What a decoded path names. An unknown group, or anything unknown in a group of CRDs, is answered in plain text, all else
- * below `/api` and `/apis` with a `Status`, as the real server does it.
+ * Parses a decoded path. As on the real server, the 404 for an unknown group, or within a CRD's
+ * group, is plain text. Other unknown paths under `/api` and `/apis` get a `Status`.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
  */
 export function parsePath(path: string, catalogue: Catalogue): Target {
@@ -96,7 +96,7 @@ function parseObjects(parts: readonly string[], find: FindResource): Objects | u
   return { ...found, namespace: isPrefix ? second : "" };
 }
 
-/** What a path names without its namespace. */
+/** Parses the part of a path that follows the namespace. */
 function parseResource(
   parts: readonly string[],
   find: FindResource,
@@ -109,7 +109,7 @@ function parseResource(
   return { kind: "objects", resource, name, subresource: subresource.join("/") };
 }
 
-/** `namespaces/NS/status` and the like. */
+/** Whether `part` is a subresource of Namespace, as in `namespaces/NS/status`. */
 function isOfNamespace(find: FindResource, part: string): boolean {
   return find("namespaces")?.subresources.some((each) => each.name === part) ?? false;
 }

@@ -35,7 +35,7 @@ const VERSION: JsonObject = {
   platform: "embedded",
 };
 
-/** Which paths there are, which version this is, and whether it is well. @throws {StatusError} 405 or 406. */
+/** Serves the path list, the version and the health endpoints. @throws {StatusError} 405 or 406. */
 export function answerAbout(
   about: About,
   request: ApiRequest,
@@ -82,13 +82,12 @@ function documentReply(body: JsonObject): Reply {
   return { status: 200, contentType: "application/json", body: text };
 }
 
-/** Paths that say whether the server is well. */
 export const HEALTH_ENDPOINTS: readonly string[] = ["healthz", "livez", "readyz"];
 
-/** What is looked at, each also below the path, such as `/readyz/ping`. */
+/** Each check also has its own path, such as `/readyz/ping`. */
 export const HEALTH_CHECKS: readonly string[] = ["ping", "log", "etcd"];
 
-/** The answer of a server that answers: it has nothing that could be unwell without it. */
+/** The checks always pass, because this server has no dependency that could fail. */
 function renderHealth(endpoint: string, query: URLSearchParams): string {
   if (!query.has("verbose")) return "ok";
   const excluded = query.getAll("exclude");

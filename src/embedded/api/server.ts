@@ -12,20 +12,19 @@ import { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { answerRequest, type RequestContext } from "./request-handler.ts";
 import { ToldLines } from "./watch/watch-events.ts";
 
-/** What a server is started with. */
 interface ApiServerOptions {
   readonly world: World;
   /** `host` is a loopback address; port 0 lets the system choose. */
   readonly listen: { readonly host: string; readonly port: number };
   readonly token: string;
   readonly certificate: Certificate;
-  /** Takes what no client can answer for: an error that is no refusal. */
+  /** Receives internal errors, which are those that are not a `StatusError`. */
   readonly onDefect: (error: unknown) => void;
 }
 
 interface RunningApiServer {
   readonly port: number;
-  /** Ends all watches and resolves when nobody is served any more, within a second. */
+  /** Ends all watches, and resolves within a second, once all connections are closed. */
   close(): Promise<void>;
 }
 
@@ -33,15 +32,15 @@ const LIMITS = {
   connections: 1000,
   headerBytes: 64 * 1024,
   headersMs: 10_000,
-  /** For a request with its body; an answer may take as long as it wants, as a watch does. */
+  /** For receiving a request and its body. Responses, such as watches, have no limit. */
   requestMs: 60_000,
-  /** Clients keep connections for 90 s; the server must not be the first to let go. */
+  /** Clients keep idle connections for 90 s, and the server must not close them first. */
   idleMs: 120_000,
   checkMs: 5000,
   closeMs: 500,
 } as const;
 
-/** What its certificate names. */
+/** The hosts that the certificate covers. */
 const LOOPBACK = ["127.0.0.1", "::1", "localhost"];
 
 interface ListenFault {
@@ -55,7 +54,7 @@ const NO_ADDRESS: ListenFault = {
     "the address is not available on this machine: set cluster.embedded.listen to 127.0.0.1:<port>",
 };
 
-/** What the system says when it does not give an address, and what a person can do then. */
+/** Advice by the error code of `listen`. */
 const FAULTS = new Map<string, ListenFault>([
   [
     "EADDRINUSE",
@@ -122,12 +121,13 @@ function serve(server: Server, context: RequestContext): void {
     void answerRequest(message, response, context);
   }
   server.on("request", answer);
-  // A client that asks before it sends a long body learns that it need not send it.
+  // With `Expect: 100-continue`, an oversized body is rejected before it is sent.
   server.on("checkContinue", (message: IncomingMessage, response: ServerResponse) => {
     if (!isTooLong(message)) response.writeContinue();
     answer(message, response);
   });
-  // Upgrades are for exec, attach and port forwarding: answered as ordinary requests, that is refused.
+  // There is no `upgrade` listener, so exec, attach and port-forward arrive as ordinary requests
+  // and are rejected.
   server.on("tlsClientError", (_error, socket) => {
     socket.destroy();
   });
@@ -144,7 +144,7 @@ async function listenOn(
       reject(fault === undefined ? error : new EmbeddedError(fault.code, message, error));
     });
     server.listen({ host, port, exclusive: true }, () => {
-      // An error of a server that listens is nobody's mistake: unheard, it ends the process.
+      // Later server errors are unexpected. Without a listener they end the process.
       server.removeAllListeners("error");
       resolve();
     });
@@ -156,7 +156,7 @@ function portOf(server: Server): number {
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-/** Compares digests, which have one length, in constant time. */
+/** Compares digests, so that the constant-time comparison has inputs of equal length. */
 function tokenCheck(token: string): RequestContext["isAllowed"] {
   const expected = digestOf(token);
   return (authorization) => {

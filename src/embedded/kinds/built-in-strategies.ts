@@ -25,7 +25,7 @@ import { updateCheckOf } from "./update-checks.ts";
 
 type Parts = Partial<Strategy>;
 
-/** Kinds that do something of their own on their way to the store, by `Kind.group`. */
+/** The kinds with their own preparation or validation, by `Kind.group`. */
 const PARTS: ReadonlyMap<string, Parts> = new Map<string, Parts>([
   [
     "CustomResourceDefinition.apiextensions.k8s.io",
@@ -51,7 +51,7 @@ const PARTS: ReadonlyMap<string, Parts> = new Map<string, Parts>([
   ["StatefulSet.apps", { validateCreate: claimTemplateFaults }],
 ]);
 
-/** Kinds that count the changes of what is wanted. */
+/** The kinds that have `metadata.generation`, and what increments it. */
 const COUNTING: ReadonlyMap<string, Strategy["generation"]> = new Map([
   ["CronJob.batch", "spec"],
   ["CustomResourceDefinition.apiextensions.k8s.io", "spec"],
@@ -87,7 +87,7 @@ const withStorageClass = withDefaultClass({
   field: "storageClassName",
 });
 
-/** The strategy of a built-in kind: defaults by its type, and what is its own. */
+/** The strategy of a built-in kind: schema defaults, plus its overrides. */
 export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
   const key = groupKind(row);
   return makeStrategy({
@@ -118,7 +118,7 @@ type Prepare = Strategy["prepareCreate"];
 
 const NOT_READY: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
 
-/** A finalizer that keeps an object while it is used. */
+/** Adds a protection finalizer to a new object. */
 function withFinalizer(name: string): Prepare {
   return (object) => {
     const finalizers = listAt(object, "metadata", "finalizers");
@@ -127,7 +127,7 @@ function withFinalizer(name: string): Prepare {
   };
 }
 
-/** The class named by an annotation of the default class, the newest of several. */
+/** Sets the class to the one annotated as default. If there are several, the newest wins. */
 function withDefaultClass(classes: {
   readonly group: string;
   readonly plural: string;
@@ -164,12 +164,12 @@ function prepareNamespace(object: JsonObject): JsonObject {
   };
 }
 
-/** The finalizers of a namespace are changed by its own subresource only. */
+/** A namespace's `spec.finalizers` can be changed only through the `finalize` subresource. */
 function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: live["spec"] ?? {} };
 }
 
-/** Versions in which objects were ever stored are remembered. */
+/** Adds the current storage version to `status.storedVersions`. */
 function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
   const stored = listAt(live, "status", "storedVersions");
   const version = listAt(next, "spec", "versions").find(
@@ -181,7 +181,7 @@ function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, status };
 }
 
-/** No pod goes to a node before it says that it is ready. */
+/** A new node is tainted until it reports that it is ready. */
 function prepareNode(object: JsonObject): JsonObject {
   const taints = listAt(object, "spec", "taints").filter(isJsonObject);
   const isTainted = taints.some(
@@ -191,7 +191,7 @@ function prepareNode(object: JsonObject): JsonObject {
   return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY] } };
 }
 
-/** These count from 1, and no change moves the count. */
+/** The generation starts at 1 and never changes. */
 function withFirstGeneration(object: JsonObject): JsonObject {
   return withMetadata(object, { generation: 1 });
 }
@@ -205,7 +205,7 @@ function prepareDaemonSet(object: JsonObject): JsonObject {
   return withTemplateGeneration(withoutStatus(object), 1);
 }
 
-/** Counts the changes of the template. */
+/** Increments the template generation annotation when the template changes. */
 function keepTemplateGeneration(next: JsonObject, live: JsonObject): JsonObject {
   const count = Number(textAt(live, "metadata", "annotations", TEMPLATE_GENERATION) ?? "0");
   const isSame = isJsonEqual(
@@ -219,7 +219,7 @@ function withTemplateGeneration(object: JsonObject, count: number): JsonObject {
   return withAnnotations(object, { [TEMPLATE_GENERATION]: String(count) });
 }
 
-/** By name where the times are equal. */
+/** Ties are broken by name. */
 function newestFirst(a: JsonObject, b: JsonObject): number {
   const [timeOfA = "", timeOfB = ""] = [a, b].map(
     (each) => textAt(each, "metadata", "creationTimestamp") ?? "",
@@ -230,7 +230,8 @@ function newestFirst(a: JsonObject, b: JsonObject): number {
 }
 
 /**
- * A Job that says no selector gets one for its own pods, and their labels.
+ * Generates a Job's selector and pod labels, unless it has `manualSelector`.
+ *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-labels
  */
 function prepareJob(written: JsonObject): JsonObject {
@@ -248,7 +249,8 @@ function prepareJob(written: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const ownLabels = objectAt(template, "metadata", "labels");
   const selector = objectAt(spec, "selector") ?? {};
-  // Labels that were taken over from the template are one with it.
+  // On the real server, labels that were defaulted from the template share its map, so both get the
+  // additions.
   const areShared = isJsonEqual(objectAt(job, "metadata", "labels"), ownLabels);
   return {
     ...job,

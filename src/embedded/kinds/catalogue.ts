@@ -11,7 +11,11 @@ import { readResourceRows } from "./resource-row.ts";
 import { answerReview } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 
-/** Which kinds are served: the built-in ones, and those of the CRDs in the store, followed from now on. @throws {Error} when a table cannot be read. */
+/**
+ * The served kinds: the built-in ones, and those of the CRDs in the store, which it watches.
+ *
+ * @throws {Error} if a data file cannot be read.
+ */
 export function openCatalogue(store: ObjectStore): Catalogue {
   const builtIn = builtInResources();
   const custom = new Map<string, readonly Resource[]>();

@@ -25,10 +25,10 @@ import { withinTime } from "./model/time-limit.ts";
 import { SUBRESOURCE_VERBS } from "./resource-row.ts";
 import { compareVersions } from "./version-order.ts";
 
-/** In the order in which discovery gives them for custom resources. */
+/** In the order that the real server's discovery uses for custom resources. */
 const VERBS = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
 
-/** What a CRD serves: one resource for each served version, none before its names are accepted and it is established. */
+/** One resource for each served version of a CRD, or none until it is established. */
 export function customResources(crd: JsonObject): readonly Resource[] {
   if (!isEstablished(crd)) return [];
   const versions = listAt(crd, "spec", "versions").filter(isJsonObject);
@@ -76,7 +76,7 @@ function resourceOf(crd: JsonObject, version: JsonObject): Resource {
   };
 }
 
-/** Points to the newest version that is served, newer than this one and not deprecated itself. */
+/** The default warning recommends the newest served version that is newer and not deprecated. */
 function deprecationOf(crd: JsonObject, version: JsonObject): { readonly deprecation?: string } {
   if (version["deprecated"] !== true) return {};
   const own = textAt(version, "deprecationWarning");
@@ -122,12 +122,12 @@ function scalePathsOf(scale: JsonObject | undefined): ScalePaths | undefined {
   };
 }
 
-/** `.spec.replicas` as field names. */
+/** Splits a path such as `.spec.replicas`. */
 function fieldNames(path: string | undefined): readonly string[] {
   return (path ?? "").split(".").filter((each) => each !== "");
 }
 
-/** What a CRD says about one of its versions, as far as writes care. */
+/** The parts of a CRD version that writes depend on. */
 interface CustomKind {
   readonly group: string;
   readonly version: string;
@@ -138,9 +138,9 @@ interface CustomKind {
 }
 
 /**
- * The strategy of custom resources: defaults and checks are those of the CRD's schema.
+ * The strategy for custom resources, with defaults and validation from the CRD's schema.
  *
- * @param timeMsMax how long each of them may take, in milliseconds; without it, and at most, what `withinTime` gives a request in all.
+ * @param timeMsMax The time limit for each of them. It cannot exceed the request's shared limit.
  */
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   return makeStrategy({
@@ -155,7 +155,7 @@ export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   });
 }
 
-/** Metadata goes through the same Go struct in all kinds, which knows neither nulls nor empty maps. */
+/** Metadata passes through the same Go struct for all kinds, which drops nulls and empty maps. */
 function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.properties.get("metadata");
   const metadata = objectAt(object, "metadata");

@@ -88,7 +88,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", webhooksFaults],
 ]);
 
-/** What is checked of an object of a built-in kind but its metadata. @param kind - As `Deployment.apps`. */
+/** The validator for a built-in kind, such as `Deployment.apps`. It does not cover metadata. */
 export function checkOf(kind: string): Check {
   const check = CHECKS.get(kind) ?? (() => []);
   return (object, world) => [...check(object, world), ...statusFaults(kind, object)];

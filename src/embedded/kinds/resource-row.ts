@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { isJsonObject, type JsonObject, listAt, textAt, textsAt } from "../../core/object/json.ts";
 import type { ResourceRow, Subresource } from "./model/resource.ts";
 
-/** Seen from `src` and from `dist`: only the source folder holds the table. */
+/** The data file stays in the source folder, where the bundle also finds it. */
 const TABLE = new URL("./resources.json", import.meta.url);
 
 const ALL_VERBS = [
@@ -60,7 +60,7 @@ function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
   };
 }
 
-/** A subresource whose body is the object itself names neither kind nor version. */
+/** A subresource whose body is the object itself has no kind or version in the table. */
 function subresourceOf(
   written: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },

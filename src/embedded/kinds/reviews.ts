@@ -5,7 +5,7 @@ import type { Resource } from "./model/resource.ts";
 
 type Answer = NonNullable<Resource["answer"]>;
 
-/** Nobody is kept out of the embedded cluster: whoever has its token may do everything. */
+/** The embedded cluster has no authorization: its token allows everything. */
 const ALLOWED: JsonObject = { allowed: true };
 
 const EVERYTHING: JsonObject = {
@@ -14,7 +14,7 @@ const EVERYTHING: JsonObject = {
   incomplete: false,
 };
 
-/** Who asks is not known below the HTTP server: there is one user, the holder of the token. */
+/** There is only one user, the holder of the token. */
 const USER: JsonObject = { username: "admin", groups: ["system:masters", "system:authenticated"] };
 
 const ANSWERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
@@ -30,12 +30,12 @@ const ANSWERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ["Binding", answerBinding],
 ]);
 
-/** How a kind that is only asked and never stored is answered; `undefined` for all others. */
+/** The handler for a kind that is never stored, or `undefined` for any other kind. */
 export function answerReview(kind: string): Answer | undefined {
   return ANSWERS.get(kind);
 }
 
-/** @throws {StatusError} 422 when nothing is asked, or two things are. */
+/** @throws {StatusError} 422 unless exactly one kind of attributes is set. */
 function answerAccess(object: JsonObject): JsonObject {
   const spec = objectAt(object, "spec") ?? {};
   const asked = ["resourceAttributes", "nonResourceAttributes"].filter((each) => spec[each]);
@@ -50,7 +50,7 @@ function answerAccess(object: JsonObject): JsonObject {
   ]);
 }
 
-/** The pod goes to the node that the binding names. */
+/** Assigns the pod to the binding's node. */
 function answerBinding(object: JsonObject, world: Parameters<Answer>[1]): JsonObject {
   const place = placeIn(PODS, object);
   const pod = world.store.get(place);

@@ -20,7 +20,6 @@ type Check = Strategy["validateUpdate"];
 const STATEFUL_SET_TEXT =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
-/** What of a StatefulSet may change. */
 const STATEFUL_SET_FREE = new Set([
   "replicas",
   "ordinals",
@@ -31,7 +30,6 @@ const STATEFUL_SET_FREE = new Set([
   "minReadySeconds",
 ]);
 
-/** What of a volume is not its source. */
 const VOLUME_FREE = new Set([
   "capacity",
   "accessModes",
@@ -76,12 +74,14 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ["StorageClass.storage.k8s.io", storageClassFaults],
 ]);
 
-/** What of an object of a built-in kind must not change. @param kind - As `Deployment.apps`. */
+/** The update validator for a built-in kind, such as `Deployment.apps`. */
 export function updateCheckOf(kind: string): Check {
   return CHECKS.get(kind) ?? (() => []);
 }
 
-/** As with jobs. What the cluster gave a node stays. */
+/**
+ * The real server validates the whole node again. `podCIDRs` and `providerID` may be set only once.
+ */
 function nodeUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   const spec = objectAt(next, "spec") ?? {};
   const was = objectAt(live, "spec") ?? {};
@@ -103,7 +103,10 @@ function nodeUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] 
   ];
 }
 
-/** The server looks at the whole job again, and lists what it finds twice; so it is with roles. */
+/**
+ * The real server validates the whole Job again, and so reports its errors twice. It does the same
+ * for roles.
+ */
 function wholeJobFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   return [...jobTaskFaults(next), ...jobUpdateFaults(next, live)];
 }
@@ -119,7 +122,7 @@ function roleReferenceFaults(next: JsonObject, live: JsonObject): readonly Fault
   return [invalid("roleRef", value, "cannot change roleRef")];
 }
 
-/** A ConfigMap or Secret that was sealed stays as it is. */
+/** A ConfigMap or Secret with `immutable: true` cannot change its data or that flag. */
 function sealedFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   if (live["immutable"] !== true) return [];
   const text = "field is immutable when `immutable` is set";

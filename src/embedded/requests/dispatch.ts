@@ -13,15 +13,15 @@ import { createObject } from "./write/creation.ts";
 import { finalizeNamespace, updateObject } from "./write/update.ts";
 
 /**
- * Carries out one request about objects as kube-apiserver 1.34 does it. Synchronous: what the answer says is in the store
- * when it returns.
+ * Handles one object request as kube-apiserver 1.34 does. It is synchronous, so a write is in the
+ * store when it returns.
  *
- * @throws {StatusError} when the request is refused.
+ * @throws {StatusError}
  */
 export function answerCall(call: ObjectCall, world: World): ObjectAnswer {
   const deprecated = deprecationOf(call.resource);
   return carryWarnings(deprecated === undefined ? [] : [deprecated], () =>
-    // A list has as many parts as objects.
+    // Only writes share one time limit. A list needs a separate one for each object.
     WRITES.has(call.verb) ? sharingTime(() => answerOf(call, world)) : answerOf(call, world),
   );
 }
@@ -46,7 +46,10 @@ function answerOf(call: ObjectCall, world: World): ObjectAnswer {
   return ANSWERS[call.verb](call, world);
 }
 
-/** Whether the path of the request takes its verb: one object is not created, and all namespaces are only read. */
+/**
+ * Whether the path supports the verb. An object's path allows no create, and a path across
+ * namespaces allows only list.
+ */
 function isAllowed({ verb, resource, namespace, name }: ObjectCall): boolean {
   if (!resource.verbs.includes(verb)) return false;
   const isOne = !["list", "create", "deletecollection"].includes(verb);
@@ -65,7 +68,7 @@ const SUBRESOURCE_ANSWERS: Readonly<Record<Subresource["name"], Answer>> = {
   log: readLog,
 };
 
-/** Answers a request about a part of an object. @throws {StatusError} */
+/** @throws {StatusError} */
 function answerSubresource(call: ObjectCall, world: World): ObjectAnswer {
   const { resource } = call;
   const subresource = resource.subresources.find(({ name }) => name === call.subresource);
@@ -76,7 +79,7 @@ function answerSubresource(call: ObjectCall, world: World): ObjectAnswer {
   return SUBRESOURCE_ANSWERS[subresource.name](call, world);
 }
 
-/** A part whose body is the object itself. */
+/** Handles a subresource whose body is the object itself. */
 function answerPart(call: ObjectCall, world: World): ObjectAnswer {
   switch (call.verb) {
     case "get":
@@ -93,7 +96,7 @@ function answerPart(call: ObjectCall, world: World): ObjectAnswer {
   }
 }
 
-/** No container runs here, so none has written anything. */
+/** No containers run here, so there are no logs. */
 function readLog(call: ObjectCall, world: World): ObjectAnswer {
   requireLive(call, world);
   const text =
@@ -101,12 +104,12 @@ function readLog(call: ObjectCall, world: World): ObjectAnswer {
   return { code: 200, body: {}, text, warnings: [] };
 }
 
-/** Built-in kinds that are to be used no more, by group, version and kind. */
+/** The warnings of deprecated built-in kinds, by group, version and kind. */
 const DEPRECATED: ReadonlyMap<string, string> = new Map([
   ["/v1/Endpoints", "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"],
 ]);
 
-/** The warning that each request about a deprecated kind gets; `undefined` for all others. */
+/** The warning for each request about a deprecated kind, or `undefined`. */
 export function deprecationOf(resource: Resource): string | undefined {
   const { group, version, kind, deprecation } = resource;
   return deprecation ?? DEPRECATED.get(`${group}/${version}/${kind}`);

@@ -13,7 +13,7 @@ const OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 const MARK = "x-kubernetes-";
 const EXPRESSIONS = `${MARK}validations`;
 
-/** Keywords that say nothing of values, or that `Schema` has a place for. */
+/** The keywords that are not validation rules, or that have their own field in `Schema`. */
 const NO_RULES: ReadonlySet<string> = new Set(
   (
     "type format properties additionalProperties items required default nullable " +
@@ -21,20 +21,26 @@ const NO_RULES: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-/** Values of a map that is declared with `additionalProperties: true`: any, but for objects, whose fields are all unknown. */
+/**
+ * The values of `additionalProperties: true`. Anything is allowed, but an object's fields are all
+ * unknown.
+ */
 const ANY_VALUE = makeSchema({ type: "any" });
 
 /**
- * The schema of whole objects of a custom kind.
- * @param openApi `spec.versions[].schema.openAPIV3Schema` of the CRD; the server has seen to it that it is structural.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
+ * The schema for the objects of a custom kind.
+ *
+ * @param openApi The CRD's `spec.versions[].schema.openAPIV3Schema`, already validated as
+ * structural.
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 export function schemaOfCrd(openApi: JsonObject): Schema {
   const written = schemaOfValue(openApi);
   return { ...written, ...asObject(written), type: "object" };
 }
 
-/** The schema of a value as a CRD writes it. */
+/** Converts one OpenAPI schema of a CRD. */
 export function schemaOfValue(written: Json): Schema {
   const type = typeOf(written);
   const schema = makeSchema({
@@ -56,7 +62,7 @@ export function schemaOfValue(written: Json): Schema {
   return schema.isEmbeddedObject ? { ...schema, ...asObject(schema) } : schema;
 }
 
-/** What every whole object has besides its declared fields. */
+/** Adds the implicit `apiVersion`, `kind` and `metadata`. */
 function asObject(schema: Schema): Pick<Schema, "properties"> {
   const properties = new Map(schema.properties);
   const text = makeSchema({ type: "string" });
@@ -66,7 +72,7 @@ function asObject(schema: Schema): Pick<Schema, "properties"> {
   return { properties };
 }
 
-/** A CRD may say more of `name` and `generateName`. */
+/** A CRD may add constraints to `name` and `generateName`. */
 function metadataOf(written: Schema | undefined): Schema {
   const known = loadKubernetesTypes().named(OBJECT_META) ?? makeSchema({ type: "object" });
   const properties = new Map(known.properties);

@@ -2,9 +2,11 @@ import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../core
 import type { Schema } from "./schema.ts";
 
 /**
- * The object with the values that its schema gives for what is missing. In custom kinds null stands for missing where there is a
- * default, unless the field is nullable. Idempotent.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
+ * Applies the schema's defaults. In custom kinds, null counts as missing unless the field is
+ * nullable. Idempotent.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
 export function fillDefaults(object: JsonObject, schema: Schema): JsonObject {
   const present = Object.entries(object).map(([name, value]) => {
@@ -30,16 +32,18 @@ function fillValue(value: Json, schema: Schema): Json {
   return value.map((item) => fillField(item, items));
 }
 
-/** A default of a built-in field that Go's struct drops again has no effect. */
+/** A zero default has no effect on an `omitempty` field. */
 function defaultOf({ defaultValue, go }: Schema): Json | undefined {
   const isDropped = go?.zero === "dropped" && (defaultValue === "" || defaultValue === 0);
   return isDropped ? undefined : defaultValue;
 }
 
 /**
- * Whether null stands for a field that is missing, in custom kinds. `any` of a free map keeps its nulls. In built-in kinds
- * null was read as nothing already, or is what the server shows.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
+ * Whether a null in a custom kind counts as a missing field. A free-form map keeps its nulls. For
+ * built-in kinds, the decoder has already handled them.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
 export function isNothing(value: Json, { go, isNullable, type, isOpen }: Schema): boolean {
   return value === null && go === undefined && !isNullable && (type !== "any" || isOpen);

@@ -10,7 +10,6 @@ import {
 } from "../../core/object/json.ts";
 import { type GoField, listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
 
-/** Which kind in which version. */
 interface GroupVersionKind {
   /** Empty for the core group. */
   readonly group: string;
@@ -33,7 +32,7 @@ const TABLE = new URL("./kubernetes-types.json", import.meta.url);
 const META = "io.k8s.apimachinery.pkg.apis.meta.v1";
 const EXTENSIONS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1";
 
-/** Types with a JSON form of their own, which the OpenAPI document does not or hardly describe. */
+/** Types with a custom JSON encoding, which the OpenAPI document does not describe fully. */
 const SPECIAL: ReadonlyMap<string, Partial<Schema> & Pick<Schema, "type">> = new Map([
   ["io.k8s.apimachinery.pkg.api.resource.Quantity", { type: "string", format: "quantity" }],
   ["io.k8s.apimachinery.pkg.util.intstr.IntOrString", { type: "int-or-string" }],
@@ -61,7 +60,7 @@ function readTable(): JsonObject {
   return isJsonObject(table) ? table : {};
 }
 
-/** Types refer to each other in circles, so their maps of fields are made first and filled afterwards. */
+/** Types can be cyclic, so all are created first and their fields are filled in afterwards. */
 function buildTypes(table: JsonObject): KubernetesTypes {
   const types = new Map<string, Schema>();
   const filled: { readonly properties: Map<string, Schema>; readonly row: Json }[] = [];
@@ -128,7 +127,7 @@ function shapeOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
   return { ...shape, go: { type: goTypeOf(shape), zero: "shown" } };
 }
 
-/** A named type of items shows itself in the name of the list's type. */
+/** Derives the Go type of a list's items or a map's values from the field's Go type. */
 function itemsOf(shape: Schema, goType: string | undefined): Partial<Schema> {
   if (goType === undefined) return {};
   if (shape.items?.go !== undefined && goType.startsWith("[]")) {

@@ -20,12 +20,15 @@ export interface Schema {
     | "any";
   /** OpenAPI's `format` (`int32`, `date-time`, `byte`, `quantity` …), empty for none. */
   readonly format: string;
-  /** Name in the OpenAPI document, such as `io.k8s.api.apps.v1.DeploymentSpec`; empty for a type in place. */
+  /**
+   * The name in the OpenAPI document, such as `io.k8s.api.apps.v1.DeploymentSpec`. Empty for an
+   * inline type.
+   */
   readonly typeName: string;
   /** Declared fields of an object. */
   readonly properties: ReadonlyMap<string, Schema>;
   readonly required: readonly string[];
-  /** Type of the values of a map with free keys; `undefined` where only `properties` may stand. */
+  /** The type of a map's values, or `undefined` if only `properties` are allowed. */
   readonly values: Schema | undefined;
   /** Type of the items of a list. */
   readonly items: Schema | undefined;
@@ -45,17 +48,17 @@ export interface Schema {
   readonly isNullable: boolean;
   /** Keywords of a CRD's schema that check values (`enum`, `minimum`, `pattern`, `oneOf` …) as they are written; empty for built-in kinds. */
   readonly rules: JsonObject;
-  /** Of fields of built-in kinds only: they go through a Go struct on their way to the store. */
+  /** Set only for fields of built-in kinds, which pass through a Go struct. */
   readonly go?: GoField;
 }
 
-/** What becomes of a field in the server's Go structs. */
+/** How the real server's Go struct treats a field. */
 export interface GoField {
   /** Go's name of the type without the pointer, for error texts: `int32`, `[]v1.Container`. */
   readonly type: string;
   /**
-   * What happens to a zero value (empty text, 0, false, empty list or map, nothing at all): `dropped`; `kept` when it was sent;
-   * `shown` even when it was not; `null` as `kept`, but null stands for what was not sent.
+   * How a zero value is serialized. `dropped`: omitted. `kept`: present if it was sent. `shown`:
+   * always present. `null`: like `kept`, but null if it was not sent.
    */
   readonly zero: "dropped" | "kept" | "shown" | "null";
 }
@@ -82,22 +85,22 @@ const PLAIN: Schema = {
   rules: {},
 };
 
-/** A schema that says nothing but `said`. */
+/** Fills in neutral values for the fields that are not given. */
 export function makeSchema(said: Partial<Schema> & Pick<Schema, "type">): Schema {
   return { ...PLAIN, ...said };
 }
 
-/** The type that a schema document names; any, when it names none. */
+/** The declared type, or `any`. */
 export function plainTypeOf(type: string | undefined): Schema["type"] {
   return PLAIN_TYPES.find((each) => each === type) ?? "any";
 }
 
-/** How a list is merged; as a whole, when nothing is said. */
+/** The declared list type, or `atomic`. */
 export function listTypeOf(type: string | undefined): Schema["listType"] {
   return type === "map" || type === "set" ? type : "atomic";
 }
 
-/** Path of a field of the object at `path`: `spec.replicas`; the bare name below the whole object. */
+/** Appends a field name to a dotted path, which may be empty. */
 export function childPath(path: string, name: string): string {
   return path === "" ? name : `${path}.${name}`;
 }

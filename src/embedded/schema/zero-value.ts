@@ -2,9 +2,9 @@ import { isJsonList, isJsonObject, type Json } from "../../core/object/json.ts";
 import type { GoField, Schema } from "./schema.ts";
 
 /**
- * What is left of a field of a Go struct when it is written out.
- * @param value `undefined` for null or nothing.
- * @returns `undefined` for a field that is left out.
+ * A field's value after Go serializes its struct, or `undefined` if it is omitted.
+ *
+ * @param value `undefined` for null or a missing field.
  */
 export function keepField(value: Json | undefined, field: Schema): Json | undefined {
   const zero = field.go?.zero ?? "kept";
@@ -30,14 +30,14 @@ const ZEROS: Readonly<Record<Exclude<Schema["type"], "object">, Json>> = {
   boolean: false,
 };
 
-/** Of texts with a form of their own. */
+/** The zero values of string formats with a custom encoding. */
 const ZERO_TEXTS: ReadonlyMap<string, Json> = new Map([
   ["date-time", null],
   ["date-time-micro", null],
   ["quantity", "0"],
 ]);
 
-/** A field without a value, as Go writes it. Structs show those of their fields that are always shown. */
+/** Go's serialized zero value. A struct includes its fields without `omitempty`. */
 export function zeroOf(schema: Schema): Json {
   if (schema.type === "object") return schema.values === undefined ? zeroStruct(schema) : null;
   return ZERO_TEXTS.has(schema.format)
@@ -58,7 +58,7 @@ function isZero(value: Json, schema: Schema): boolean {
   return value === "" || value === 0 || value === false || isEmpty(value, schema);
 }
 
-/** An empty list or map; a struct is never empty to Go. */
+/** Whether it is an empty list or map. Go never treats a struct as empty. */
 function isEmpty(value: Json, schema: Schema): boolean {
   if (isJsonList(value)) return value.length === 0;
   return schema.values !== undefined && isJsonObject(value) && Object.keys(value).length === 0;

@@ -16,7 +16,7 @@ import { POD_COLUMNS } from "./pod-columns.ts";
 import { STORAGE_COLUMNS } from "./storage-columns.ts";
 import { WORKLOAD_COLUMNS } from "./workload-columns.ts";
 
-/** Of kinds that the server has no columns for, such as `Role`. */
+/** For kinds without their own columns, such as `Role`. */
 const PLAIN_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Created At", textCell("metadata", "creationTimestamp"), { type: "date" }),
@@ -43,7 +43,7 @@ const COUNTS = [
   countColumn("Available", countCell("status", "replicas")),
 ];
 
-/** All columns for the `Scale` of an object. What the server shows of them differs a little for custom kinds. */
+/** The columns of a `Scale`, which differ slightly for custom kinds. */
 export function scaleColumns({ isCustom }: { readonly isCustom: boolean }): readonly Column[] {
   return isCustom
     ? [

@@ -23,7 +23,7 @@ import { ageSince } from "./cells/human-duration.ts";
 const ROLE_PREFIX = "node-role.kubernetes.io/";
 const ROLE_LABEL = "kubernetes.io/role";
 
-/** Of kinds of the cluster itself, by `Kind` or `Kind.group`. */
+/** The columns of cluster-level kinds, by `Kind` or `Kind.group`. */
 export const CLUSTER_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["Namespace", [NAME_COLUMN, column("Status", textCell("status", "phase")), AGE_COLUMN]],
   ["Node", nodeColumns()],
@@ -157,7 +157,7 @@ function availableCell(object: JsonObject): string {
   return status === "True" ? status : `${status} (${textAt(condition, "reason") ?? ""})`;
 }
 
-/** Of `kubectl get events`, in both groups: the names of some fields differ between them. */
+/** The columns of Events in both API groups, whose field names differ. */
 export const EVENT_COLUMNS: readonly Column[] = [
   column("Last Seen", lastSeen),
   column("Type", (event) => textAt(event, "type") ?? ""),

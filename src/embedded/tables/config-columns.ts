@@ -17,7 +17,7 @@ import {
   wideColumn,
 } from "./cells/column.ts";
 
-/** Of kinds that hold settings and rights, by `Kind` or `Kind.group`. */
+/** The columns of configuration and RBAC kinds, by `Kind` or `Kind.group`. */
 export const CONFIG_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["ConfigMap", [NAME_COLUMN, column("Data", configMapSize), AGE_COLUMN]],
   [

@@ -15,7 +15,7 @@ import { ageSince, humanDuration } from "./cells/human-duration.ts";
 
 const RFC_3339 = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[-+]\d\d:\d\d)$/;
 
-/** Of CRDs without columns of their own. */
+/** For CRDs without their own columns. */
 const PLAIN_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),
@@ -86,7 +86,6 @@ type PathStep =
   | { readonly kind: "index"; readonly index: number }
   | { readonly kind: "filter"; readonly filter: PathFilter };
 
-/** Which items of a list are taken. */
 interface PathFilter {
   readonly left: Operand;
   /** `exists` when the filter has no comparison. */
@@ -94,7 +93,7 @@ interface PathFilter {
   readonly right: Operand;
 }
 
-/** A path from the item, or a value. */
+/** A path relative to the item, or a literal. */
 type Operand =
   | { readonly kind: "path"; readonly steps: readonly PathStep[] }
   | { readonly kind: "value"; readonly value: Json };
@@ -108,8 +107,9 @@ const FILTER = /^\[\?\(((?:[^"'()]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')*)\)\]/;
 const OPERATOR = /==|!=|<=|>=|<|>/;
 
 /**
- * The steps of a JSON path as the columns of a CRD have it: `.spec.a`, `['x']`, `[0]`, `[-1:]`, `[*]`,
- * `[?(@.type=="Ready")].status`. `undefined` when it is something else, such as `..name`.
+ * Parses the JSONPath subset of CRD columns: `.spec.a`, `['x']`, `[0]`, `[-1:]`, `[*]`,
+ * `[?(@.type=="Ready")].status`. Returns `undefined` for anything else, such as `..name`.
+ *
  * @see https://kubernetes.io/docs/reference/kubectl/jsonpath/
  */
 function parseJsonPath(text: string): readonly PathStep[] | undefined {
@@ -143,7 +143,7 @@ function fieldStep(written: string, name: string): Found {
   return { step: { kind: "field", name: unescaped(name) }, length: written.length };
 }
 
-/** What takes items of a list. */
+/** Parses an index, slice or filter. */
 function readPick(text: string): Found | undefined {
   const index = INDEX.exec(text);
   if (index !== null) {
@@ -209,7 +209,7 @@ function unescaped(text: string): string {
   return text.replaceAll(/\\(.)/gs, "$1");
 }
 
-/** All values that a JSON path leads to, in order; empty when it leads nowhere. */
+/** All values that a JSON path matches, in order. */
 function findByPath(value: Json, steps: readonly PathStep[]): readonly Json[] {
   let found: readonly Json[] = [value];
   for (const step of steps) found = found.flatMap((each) => follow(each, step));
@@ -248,7 +248,7 @@ function isTaken(item: Json, { left, operator, right }: PathFilter): boolean {
   return isTrue(operator, compareValues(a, b));
 }
 
-/** Negative, 0, positive; `undefined` when the two are not of one type. */
+/** Returns the sort order, or `undefined` if the types differ. */
 function compareValues(a: Json, b: Json): number | undefined {
   if (typeof a === "number" && typeof b === "number") return a - b;
   if (typeof a === "boolean" && typeof b === "boolean") return Number(a) - Number(b);

@@ -23,7 +23,7 @@ import { labelsText, selectorText } from "./cells/labels-text.ts";
 /** How many addresses, ports and hosts are shown. */
 const SHOWN_MAX = 3;
 
-/** Of kinds of the network, by `Kind` or `Kind.group`. */
+/** The columns of networking kinds, by `Kind` or `Kind.group`. */
 export const NETWORK_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["Service", serviceColumns()],
   ["Endpoints", [NAME_COLUMN, column("Endpoints", endpointsCell), AGE_COLUMN]],
@@ -153,7 +153,7 @@ function hostsCell(ingress: JsonObject): string {
   const hosts = listAt(ingress, "spec", "rules").map((rule) => textAt(rule, "host") ?? "");
   const named = hosts.filter((host) => host !== "");
   if (named.length <= SHOWN_MAX) return named.length === 0 ? "*" : named.join(",");
-  // The server counts rules without a host among the others.
+  // The real server includes rules without a host in the count.
   return `${named.slice(0, SHOWN_MAX).join(",")} + ${String(hosts.length - SHOWN_MAX)} more...`;
 }
 

@@ -11,7 +11,6 @@ import { isConditionTrue } from "../base/conditions.ts";
 import { AGE_COLUMN, type Column, column, NAME_COLUMN, wideColumn } from "./cells/column.ts";
 import { ageSince } from "./cells/human-duration.ts";
 
-/** Of `kubectl get pods`. */
 export const POD_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Ready", readyCell),
@@ -46,18 +45,18 @@ function orNone(text: string | undefined): string {
   return text === undefined || text === "" ? "<none>" : text;
 }
 
-/** What `kubectl get pods` says of one pod. */
+/** One pod's values in `kubectl get pods`. */
 interface PodSummary {
   readonly ready: number;
   readonly containers: number;
   /** Such as `Running`, `Init:0/1`, `ImagePullBackOff`, `Terminating`. */
   readonly status: string;
   readonly restarts: number;
-  /** When the last restarted container had ended; `undefined` for none. */
+  /** When the most recently restarted container terminated, if any did. */
   readonly restartedAt: string | undefined;
 }
 
-/** What containers add to a summary. */
+/** Totals over a set of containers. */
 interface Tally {
   readonly ready: number;
   readonly restarts: number;
@@ -66,16 +65,16 @@ interface Tally {
 
 const NOTHING: Tally = { ready: 0, restarts: 0, restartedAt: undefined };
 
-/** What the init containers say. */
+/** The summary of the init containers. */
 interface Initialization {
-  /** Of those that keep running beside the containers. */
+  /** The totals of the sidecars only. */
   readonly sidecars: Tally;
   readonly all: Tally;
   /** The status of a pod that is being initialized, `undefined` when it is not. */
   readonly status: string | undefined;
 }
 
-/** Sums up a pod in the words of kubectl's table. */
+/** Summarizes a pod as the real server's table does. */
 function podSummary(pod: JsonObject): PodSummary {
   const init = readInitialization(pod);
   const containers =
@@ -114,7 +113,7 @@ function readInitialization(pod: JsonObject): Initialization {
   return { all, sidecars, status: undefined };
 }
 
-/** Why an init container does not go on, `undefined` when it is just running or waiting for its turn. */
+/** Why an init container is blocked, or `undefined` if it is running or waiting its turn. */
 function initReason(status: Json): string | undefined {
   const ended = endReason(status);
   if (ended !== undefined) return ended;
@@ -164,7 +163,6 @@ function addTally(tally: Tally, statuses: readonly Json[]): Tally {
   return { ...tally, restarts, restartedAt };
 }
 
-/** An init container that is started and then runs beside the containers. */
 function isSidecar(container: Json): boolean {
   return textAt(container, "restartPolicy") === "Always";
 }

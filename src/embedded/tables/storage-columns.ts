@@ -33,7 +33,7 @@ const DEFAULT_ANNOTATIONS = [
   "storageclass.beta.kubernetes.io/is-default-class",
 ];
 
-/** Of kinds of storage, by `Kind` or `Kind.group`. */
+/** The columns of storage kinds, by `Kind` or `Kind.group`. */
 export const STORAGE_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["PersistentVolume", volumeColumns()],
   ["PersistentVolumeClaim", claimColumns()],
@@ -136,7 +136,7 @@ function claimCell(volume: JsonObject): string {
   return `${textAt(claim, "namespace") ?? ""}/${textAt(claim, "name") ?? ""}`;
 }
 
-/** A claim that has no volume yet has no size either. */
+/** An unbound claim shows no capacity. */
 function isBound(claim: JsonObject): boolean {
   return (textAt(claim, "spec", "volumeName") ?? "") !== "";
 }

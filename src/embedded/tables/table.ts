@@ -1,28 +1,29 @@
 import { type Json, type JsonObject, objectAt, textAt } from "../../core/object/json.ts";
 import type { Column } from "./cells/column.ts";
 
-/** A kind as its tables show it. */
 interface ShownKind {
   readonly group: string;
   readonly kind: string;
   readonly columns: readonly Column[];
 }
 
-/** What to show of which objects. */
 interface TableInput {
   readonly resource: ShownKind;
   readonly items: readonly JsonObject[];
-  /** Of the list: `resourceVersion`, `continue`, `remainingItemCount`. Left out for a single object, whose version is taken. */
+  /**
+   * The list's `resourceVersion`, `continue` and `remainingItemCount`. Omit it for a single object,
+   * whose own version is used.
+   */
   readonly listMetadata?: JsonObject;
   /** What a row carries besides its cells. */
   readonly includeObject: "None" | "Metadata" | "Object";
   /** Epoch milliseconds. */
   readonly now: number;
-  /** Of the `Table` that was asked for; `v1` when left out. */
+  /** The requested `Table` version. Defaults to `v1`. */
   readonly version?: "v1" | "v1beta1";
 }
 
-/** Rows of pods that have ended say so. */
+/** The row conditions of finished pods, by phase. */
 const ENDED_PODS: ReadonlyMap<string, JsonObject> = new Map([
   [
     "Succeeded",
@@ -45,7 +46,8 @@ const ENDED_PODS: ReadonlyMap<string, JsonObject> = new Map([
 ]);
 
 /**
- * The answer to a get, list or watch that asks for a `Table`.
+ * Renders the response to a get, list or watch that requests a `Table`.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables
  */
 export function renderTable(input: TableInput): JsonObject {

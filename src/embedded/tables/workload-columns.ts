@@ -37,7 +37,7 @@ const REPLICA_COLUMNS: readonly Column[] = [
   ...containerColumns(...POD_SPEC),
 ];
 
-/** Of kinds that make pods or look after them, by `Kind` or `Kind.group`. */
+/** The columns of workload kinds, by `Kind` or `Kind.group`. */
 export const WORKLOAD_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["Deployment.apps", deploymentColumns()],
   ["ReplicaSet.apps", [...REPLICA_COLUMNS, SELECTOR]],
@@ -199,7 +199,7 @@ function durationCell(job: JsonObject, now: number): string {
   return humanDuration((ended === undefined ? now : Date.parse(ended)) - Date.parse(started));
 }
 
-/** A text, though the column is one of booleans: the server does so. */
+/** As on the real server, the cell is a string although the column's type is boolean. */
 function suspendCell(object: JsonObject): string {
   return valueAt(object, "spec", "suspend") === true ? "True" : "False";
 }
@@ -209,7 +209,7 @@ function lastScheduleCell(object: JsonObject, now: number): string {
   return last === undefined ? "<none>" : ageSince(last, now);
 }
 
-/** The columns `Containers` and `Images` of a kind whose pod spec lies at a path. */
+/** The `Containers` and `Images` columns, for the pod spec at a path. */
 function containerColumns(...steps: readonly string[]): readonly Column[] {
   return [
     wideColumn("Containers", containersCell(steps, "name")),
@@ -236,7 +236,7 @@ const FIELDS: ReadonlyMap<string, string> = new Map([
   ["ContainerResource", "containerResource"],
 ]);
 
-/** What a `HorizontalPodAutoscaler` measures and what it wants: `cpu: <unknown>/80%`. */
+/** An autoscaler's current and target metrics: `cpu: <unknown>/80%`. */
 function metricsText(autoscaler: JsonObject): string {
   const wanted = listAt(autoscaler, "spec", "metrics");
   if (wanted.length === 0) return "<none>";

@@ -8,14 +8,15 @@ export interface Certificate {
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const VALID_DAYS = 5 * 365;
-/** The clock of a client may be behind. */
+/** Allows for a client whose clock is behind. */
 const BACKDATED_DAYS = 1;
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
 /**
- * A new P-256 key and a certificate for it that is its own authority: clients trust it as a CA, the server shows it. It
- * names `localhost`, 127.0.0.1 and ::1, and is good for five years from `now` (epoch milliseconds).
+ * Creates a P-256 key and a self-signed certificate that is both the CA and the server certificate.
+ * It covers `localhost`, 127.0.0.1 and ::1, for five years from `now` (epoch milliseconds).
+ *
  * @see https://www.rfc-editor.org/rfc/rfc5280
  */
 export async function makeCertificate(now: number): Promise<Certificate> {
@@ -35,7 +36,8 @@ export async function makeCertificate(now: number): Promise<Certificate> {
       new x509.KeyUsagesExtension(digitalSignature | keyCertSign, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-      // All these certificates have one name, so a client that trusts several tells them apart by key.
+      // All these certificates have the same subject, so a client that trusts several needs the key
+      // id.
       await x509.AuthorityKeyIdentifierExtension.create(keys.publicKey),
       new x509.SubjectAlternativeNameExtension([
         { type: "dns", value: "localhost" },

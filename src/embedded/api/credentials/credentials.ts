@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { type Certificate, makeCertificate } from "./certificate.ts";
 import { readPrivateFile, sweepDrafts, writePrivateFile } from "./private-file.ts";
 
-/** What the server shows and what its clients must bring. */
 interface Credentials {
   readonly certificate: Certificate;
   /** The bearer token: 64 hexadecimal digits. */
@@ -12,12 +11,12 @@ interface Credentials {
 
 const TOKEN_BYTES = 32;
 const TOKEN = /^[0-9a-f]{64}$/;
-/** A certificate that ends within this time is made anew. */
+/** A certificate that expires within this time is replaced. */
 const RENEW_MS = 30 * 24 * 60 * 60 * 1000;
 
 /**
- * The certificate and the token of an earlier start, or new ones. They lie in `folder`, which exists, in files that only
- * the owner may read; `undefined` keeps nothing. `now` is epoch milliseconds.
+ * Loads the certificate and token from `folder`, or creates them there with mode 0600. The folder
+ * must exist. Without one, nothing is stored. `now` is in epoch milliseconds.
  */
 export async function keepCredentials(
   folder: string | undefined,
@@ -39,7 +38,10 @@ async function keepCertificate(folder: string, now: number): Promise<Certificate
   return made;
 }
 
-/** Both can be read, belong together and are good for some time. Whatever else is there is replaced, so nothing is told. */
+/**
+ * Whether the key and certificate parse, match, and do not expire soon. Otherwise they are silently
+ * replaced.
+ */
 function isGood({ key, cert }: Certificate, now: number): boolean {
   try {
     const certificate = new X509Certificate(cert);

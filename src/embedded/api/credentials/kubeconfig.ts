@@ -13,7 +13,10 @@ export interface ClusterAddress {
   readonly ca: string;
 }
 
-/** Writes a kubeconfig with one context, `lockstep`, that only its owner may read. JSON is YAML. */
+/**
+ * Writes a private kubeconfig with one context, `lockstep`. It is written as JSON, which is valid
+ * YAML.
+ */
 export function writeKubeconfig(path: string, { url, token, ca }: ClusterAddress): void {
   const authority = Buffer.from(ca).toString("base64");
   const config = {
@@ -27,7 +30,7 @@ export function writeKubeconfig(path: string, { url, token, ca }: ClusterAddress
   writePrivateFile(path, `${JSON.stringify(config, undefined, 2)}\n`);
 }
 
-/** Where the cluster of a kubeconfig listens; `undefined` when the file is not there or does not say it. */
+/** The server URL in a kubeconfig, or `undefined` if the file or the URL is missing. */
 export function readServer(path: string): URL | undefined {
   const text = readPrivateFile(path);
   if (text === undefined) return undefined;

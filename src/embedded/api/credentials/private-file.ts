@@ -2,14 +2,17 @@ import { readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { type FoundFile, noFile, notWritable, readRegularFile } from "../../store/file-access.ts";
 
-/** Only the owner reads and writes it. */
 const MODE = 0o600;
 
 const BYTES_MAX = 1024 * 1024;
-/** How the name of a draft goes on. Earlier versions had the number of their process in it. */
+/** The suffix of a temporary file. Earlier versions included the process id. */
 const DRAFT = /^(?:\.\d+)?\.new$/;
 
-/** The text of a file, or `undefined` when there is none. @throws {EmbeddedError} when it may not be read, or is no file. */
+/**
+ * The text of a file, or `undefined` if it does not exist.
+ *
+ * @throws {EmbeddedError} if it is unreadable or not a regular file.
+ */
 export function readPrivateFile(path: string): string | undefined {
   const found = readFound(path);
   if (found.kind === "odd") throw noFile(path);
@@ -25,8 +28,9 @@ function readFound(path: string): FoundFile {
 }
 
 /**
- * Removes what processes left that were killed while they wrote the file. Only for the holder of the folder's lock.
- * @throws {EmbeddedError} when it cannot be removed.
+ * Removes temporary files left by killed processes. Call it only while holding the folder's lock.
+ *
+ * @throws {EmbeddedError}
  */
 export function sweepDrafts(path: string): void {
   try {
@@ -45,12 +49,13 @@ function findDrafts(path: string): readonly string[] {
 }
 
 /**
- * Replaces a file as a whole: after a crash there is the old text or the new one. Nobody else may read it.
- * @throws {EmbeddedError} when it cannot be written.
+ * Replaces a file atomically, with mode 0600.
+ *
+ * @throws {EmbeddedError}
  */
 export function writePrivateFile(path: string, text: string): void {
   const draft = `${path}.new`;
-  // What an earlier process left may be open to others, and writing into it would keep that.
+  // A leftover file may have wider permissions, which writing into it would keep.
   sweepDrafts(path);
   try {
     writeFileSync(draft, text, { mode: MODE, flag: "wx", flush: true });

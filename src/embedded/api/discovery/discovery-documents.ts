@@ -8,7 +8,6 @@ import { chooseForm, JSON_WANTED, parseAccept } from "../http/negotiation.ts";
 import { jsonText, objectReply, type Reply } from "../http/reply.ts";
 import type { Discovery } from "../http/target.ts";
 
-/** What discovery is made from. */
 interface Served {
   readonly resources: readonly Resource[];
   /** `HOST:PORT`. */
@@ -16,7 +15,7 @@ interface Served {
 }
 
 const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
-/** Says what is served. @throws {StatusError} 405 or 406. */
+/** Serves a discovery document. @throws {StatusError} 405 or 406. */
 export function answerDiscovery(
   document: Discovery,
   request: ApiRequest,
@@ -59,7 +58,7 @@ function aggregatedReply(request: ApiRequest, object: JsonObject): Reply {
     : { status: 200, contentType, headers, body };
 }
 
-/** Discovery comes in two forms; the one that is wanted most is sent. */
+/** Whether the `Accept` header prefers aggregated discovery to the legacy form. */
 function wantsAggregated(accept: string): boolean {
   for (const { type, params } of parseAccept(accept)) {
     const isJson = JSON_WANTED.includes(type);
@@ -113,7 +112,11 @@ export function renderResources(
   };
 }
 
-/** All of discovery in one answer: of the core group, or of all others. @see https://kubernetes.io/docs/concepts/overview/kubernetes-api/#aggregated-discovery */
+/**
+ * Aggregated discovery, for the core group or for all others.
+ *
+ * @see https://kubernetes.io/docs/concepts/overview/kubernetes-api/#aggregated-discovery
+ */
 export function renderAggregated(
   part: "core" | "groups",
   resources: readonly Resource[],
@@ -196,7 +199,7 @@ function discoverResource(resource: Resource): JsonObject {
   };
 }
 
-/** Built-in kinds leave out what the place says already. */
+/** Built-in kinds omit a group and version that equal those of the resource. */
 function responseKind(
   { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,
   owner: Resource,
@@ -209,7 +212,7 @@ function listed(key: string, values: readonly (string | JsonObject)[]): JsonObje
   return values.length === 0 ? {} : { [key]: values };
 }
 
-/** Clients see from it when a kind is stored in another version. */
+/** Lets clients detect a change of the storage version. */
 function storageHash({ group, version, kind }: Resource): string {
   const digest = createHash("sha256").update(`${group}/${version}/${kind}`).digest();
   return digest.subarray(0, 8).toString("base64");

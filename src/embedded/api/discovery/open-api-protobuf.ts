@@ -34,8 +34,8 @@ const SCHEMA = {
 const ANY_YAML = 2;
 
 /**
- * The OpenAPI v2 document as Protocol Buffers, which kubectl before 1.28 insists on: what it looks at, no more. Those are
- * types, how lists merge, and the parameters of operations.
+ * Encodes the OpenAPI v2 document as Protocol Buffers, which kubectl before 1.28 requires. It
+ * includes only what kubectl reads: types, list merge rules and operation parameters.
  */
 export function encodeOpenApi(document: JsonObject): Buffer {
   const paths = Object.entries(objectAt(document, "paths") ?? {});
@@ -147,7 +147,7 @@ function typeOf(schema: Json): readonly Buffer[] {
   return type === undefined ? [] : [proto.message(SCHEMA.type, proto.text(1, type))];
 }
 
-/** Any value travels as YAML, which JSON is. */
+/** The format holds arbitrary values as YAML, and JSON is valid YAML. */
 function anyOf(value: Json): Buffer {
   return proto.text(ANY_YAML, `${JSON.stringify(value)}\n`);
 }

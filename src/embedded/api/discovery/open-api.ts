@@ -19,17 +19,20 @@ import type { OpenApiDocument } from "../http/target.ts";
 import { encodeOpenApi } from "./open-api-protobuf.ts";
 import { type OpenApiVersion, SchemaDocument } from "./schema-document.ts";
 
-/** A document as it is sent. */
+/** A serialized document. */
 interface OpenApiText {
   readonly text: string;
-  /** Of the text, upper-case hexadecimal. */
+  /** The SHA-512 of the text, in upper-case hexadecimal. */
   readonly hash: string;
 }
 
 const INFO = { title: "Kubernetes", version: "1.34" };
 const META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
-/** The OpenAPI documents of what is served just now; each is made when it is asked for and kept until a CRD changes. */
+/**
+ * The OpenAPI documents of the served kinds. Each is built on demand, and cached until a CRD
+ * changes.
+ */
 export class OpenApi {
   readonly #world: World;
   readonly #groups = new Map<string, { members: readonly Resource[]; document: OpenApiText }>();
@@ -115,7 +118,7 @@ function describeAll(
   return { paths, types: document.types() };
 }
 
-/** Adds the type of a kind, marked with the kind. @returns a reference to it. */
+/** Adds a kind's type with its `x-kubernetes-group-version-kind`, and returns a reference to it. */
 function describeKind(resource: Resource, world: World, document: SchemaDocument): JsonObject {
   const { group, version, kind, schema } = resource;
   const metadata = schema.properties.get("metadata");
@@ -147,11 +150,10 @@ function customBody(resource: Resource, { store }: World, metadata: JsonObject):
   };
 }
 
-/** What is sent, and what clients ask for. */
+/** The content type of the response. Clients may also request it under a second spelling. */
 const PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 const PROTOBUF_ASKED = [PROTOBUF, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"];
 
-/** Answers with an OpenAPI document. */
 export function answerOpenApi(
   document: OpenApiDocument,
   request: ApiRequest,
@@ -167,7 +169,7 @@ export function answerOpenApi(
   }
 }
 
-/** Protocol Buffers for clients that want them more than JSON. */
+/** Responds with Protocol Buffers if the client prefers them to JSON. */
 function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
   const wanted = parseAccept(request.accept).find(({ type }) =>
     [...JSON_WANTED, ...PROTOBUF_ASKED].includes(type),
@@ -180,7 +182,7 @@ function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
     : reply;
 }
 
-/** An address with the hash of another time leads to the one of now. */
+/** A URL with an outdated hash redirects to the current one. */
 function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply {
   const isTaken = parseAccept(request.accept).some(({ type }) => JSON_WANTED.includes(type));
   if (!isTaken) return emptyReply(406, { vary: "Accept" });
@@ -201,17 +203,16 @@ function documentReply({ text, hash }: OpenApiText, { ifNoneMatch }: ApiRequest)
     : { status: 200, contentType, headers, body: text };
 }
 
-/** What differs between the two OpenAPI versions in an operation. */
 interface Writing {
   readonly version: OpenApiVersion;
-  /** To the type of the body. */
+  /** A reference to the body's type. */
   readonly reference: JsonObject;
 }
 
 interface Operation {
   readonly method: "get" | "post" | "put" | "patch" | "delete";
   readonly verb: string;
-  /** As `x-kubernetes-action` has it. */
+  /** The value of `x-kubernetes-action`. */
   readonly action: string;
   readonly params: readonly string[];
 }
@@ -232,8 +233,8 @@ const ON_OBJECT: readonly Operation[] = [
 ];
 
 /**
- * The paths of one kind. kubectl looks there for the kind behind a path, and for whether the server validates fields and
- * knows dry runs (the parameters of `patch`).
+ * The paths of one kind. kubectl reads them to map a path to its kind, and checks the parameters of
+ * `patch` for support of field validation and dry runs.
  */
 function operationPaths(resource: Resource, writing: Writing): JsonObject {
   const { group, version, plural } = resource;

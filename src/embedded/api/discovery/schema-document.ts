@@ -1,14 +1,14 @@
 import type { Json, JsonObject } from "../../../core/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 
-/** Which OpenAPI: they differ in where types lie and in how a port is described. */
+/** The versions differ in where types are stored, and in how int-or-string is described. */
 export type OpenApiVersion = "v2" | "v3";
 
 const PREFIX = { v2: "#/definitions/", v3: "#/components/schemas/" } as const;
 
 /**
- * Writes schemas of built-in kinds as OpenAPI and collects the named types they lead to, each once. The descriptions of the real document
- * are not ours to give.
+ * Converts built-in schemas to OpenAPI, and collects each named type that they reference. The real
+ * document's descriptions are not included.
  */
 export class SchemaDocument {
   readonly #version: OpenApiVersion;
@@ -27,16 +27,16 @@ export class SchemaDocument {
     return this.#types.get(name) ?? {};
   }
 
-  /** Adds a type in the place of one that was or was not there. */
+  /** Adds or replaces a type. */
   define(name: string, body: JsonObject): void {
     this.#types.set(name, body);
   }
 
-  /** A reference to a type, which is added with all that it leads to. */
+  /** Returns a reference to a type, after adding it and all types that it references. */
   reference(schema: Schema): JsonObject {
     const { typeName } = schema;
     if (!this.#types.has(typeName)) {
-      // Known before it is written: a type may lead to itself.
+      // Register a placeholder first, because a type may reference itself.
       this.#types.set(typeName, {});
       this.#types.set(typeName, this.#body(schema));
     }
@@ -47,7 +47,10 @@ export class SchemaDocument {
     return { $ref: `${PREFIX[this.#version]}${typeName}` };
   }
 
-  /** A schema at a place: a reference when its type has a name, with what is particular about the place beside it. */
+  /**
+   * The schema of a field. A named type becomes a reference, with the field's own default and merge
+   * keywords.
+   */
   #at(schema: Schema): JsonObject {
     if (schema.typeName === "") return this.#body(schema);
     const reference = this.reference(schema);
@@ -104,7 +107,7 @@ function defaultOf({ defaultValue }: Schema): JsonObject {
   return defaultValue === undefined ? {} : { default: defaultValue };
 }
 
-/** How lists and maps at this place are merged. */
+/** The keywords that control how a field's list or map is merged. */
 function placeWords(schema: Schema): JsonObject {
   const strategies = schema.patchStrategies.join(",");
   const key: Json | undefined = schema.patchMergeKey;

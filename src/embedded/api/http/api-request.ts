@@ -2,21 +2,20 @@ import type { IncomingMessage } from "node:http";
 import { StatusError } from "../../base/status-error.ts";
 import type { Backlog } from "./outlet.ts";
 
-/** What a handler looks at of a request. */
+/** The parts of a request that handlers use. */
 export interface ApiRequest {
   readonly method: string;
-  /** Decoded. */
+  /** URL-decoded. */
   readonly path: string;
   readonly query: URLSearchParams;
   readonly accept: string;
-  /** Without parameters, lower case; empty when there is none. */
+  /** In lower case, without parameters. Empty if the header is missing. */
   readonly contentType: string;
   readonly userAgent: string;
-  /** ETags that the client has already. */
   readonly ifNoneMatch: string;
 }
 
-/** Reads the head of a request; `undefined` when its URL is none. */
+/** Parses the URL and headers. Returns `undefined` for an invalid URL. */
 export function readHead(message: IncomingMessage): ApiRequest | undefined {
   const [rawPath = "", ...rawQuery] = (message.url ?? "").split("?");
   const path = decodePath(rawPath);
@@ -37,7 +36,7 @@ function withoutParameters(header: string): string {
   return (header.split(";")[0] ?? "").trim().toLowerCase();
 }
 
-/** The path is decoded as a whole, so that `%2F` parts it like `/`. */
+/** The whole path is decoded at once, so `%2F` separates segments like `/`. */
 function decodePath(raw: string): string | undefined {
   if (!raw.startsWith("/")) return undefined;
   try {
@@ -51,9 +50,9 @@ function decodePath(raw: string): string | undefined {
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 
 /**
- * The body of a request. One that is too long is refused as soon as that is known; what is still to come of it is
- * thrown away unread.
- * @throws {StatusError} 413; 429 when very many clients are sending at once.
+ * Reads the body, and stops as soon as it exceeds the limit.
+ *
+ * @throws {StatusError} 413 if it is too large, 429 if all buffered bodies together are.
  */
 export async function readBody(message: IncomingMessage, backlog: Backlog): Promise<Buffer> {
   if (isTooLong(message)) throw refusals.tooLarge(BODY_BYTES_MAX);
@@ -73,17 +72,17 @@ export async function readBody(message: IncomingMessage, backlog: Backlog): Prom
   return Buffer.concat(chunks);
 }
 
-/** Whether the head of a request says already that its body is too long. */
+/** Whether `Content-Length` already exceeds the limit. */
 export function isTooLong(message: IncomingMessage): boolean {
   return Number(message.headers["content-length"] ?? "0") > BODY_BYTES_MAX;
 }
 
-/** Leaves the message open when the reader stops early: its answer is still to be sent. */
+/** Keeps the connection open when reading stops early, because a response must still be sent. */
 function bytesOf(message: IncomingMessage): AsyncIterable<Buffer> {
   return message.iterator({ destroyOnReturn: false });
 }
 
-/** Refusals that have nothing to do with objects. */
+/** Errors that are not about a particular object. */
 export const refusals = {
   unauthorized: (): StatusError =>
     new StatusError(401, { reason: "Unauthorized", message: "Unauthorized" }),

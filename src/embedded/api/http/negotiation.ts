@@ -2,27 +2,28 @@ import { StatusError, unknownFormat } from "../../base/status-error.ts";
 import { patchTypesOf, wrongPatchType } from "../../requests/call/patch-types.ts";
 import type { Verb } from "./verb.ts";
 
-/** In which objects are written and read. */
+/** The media types in which objects are read and written. */
 const OBJECT_TYPES = ["application/json", "application/yaml"];
 
-/** Read for built-in kinds, and never written; refusals name it for all, as the real server does it. */
+/**
+ * Accepted in requests for built-in kinds, and never sent. Error messages list it for all kinds, as
+ * the real server's do.
+ */
 export const PROTOBUF = "application/vnd.kubernetes.protobuf";
 
-/** What an `Accept` header says of someone who takes JSON. */
+/** The `Accept` values that allow JSON. */
 export const JSON_WANTED = ["*/*", "application/*", "application/json"];
 
-/** How an answer is written. */
 export interface Form {
   readonly syntax: "json" | "yaml";
   readonly shape: "object" | "table" | "metadata" | "metadata-list";
-  /** Of `meta.k8s.io`, for all shapes but `object`. */
+  /** The `meta.k8s.io` version, for every shape except `object`. */
   readonly version: "v1" | "v1beta1";
 }
 
-/** What is known of the request when its `Accept` header is looked at. */
 export interface Asked {
   readonly isCustom: boolean;
-  /** What is asked for is no API object and has one shape only. */
+  /** True for a document such as discovery, which has only the `object` shape. */
   readonly isDocument?: boolean;
   readonly verb: string;
 }
@@ -33,10 +34,10 @@ interface Entry {
   readonly weight: number;
 }
 
-/** Entries of a header that are looked at. */
+/** Further entries of an `Accept` header are ignored. */
 const ENTRIES_MAX = 50;
 
-/** What the refusal says is that of the real server, though there is no protobuf here. */
+/** Error messages match the real server's, although responses here are never protobuf. */
 const OFFERED = [...OBJECT_TYPES, PROTOBUF];
 const OFFERED_FOR_WATCH = ["application/json;stream=watch", `${PROTOBUF};stream=watch`];
 
@@ -47,8 +48,10 @@ const SHAPES: ReadonlyMap<string, Form["shape"]> = new Map([
 ]);
 
 /**
- * The form that an `Accept` header asks for. There is no protobuf: clients that only take it are refused.
- * @throws {StatusError} 406 when nothing on offer is wanted.
+ * Chooses the response format from the `Accept` header. A client that accepts only protobuf is
+ * rejected.
+ *
+ * @throws {StatusError} 406 if no supported format is acceptable.
  */
 export function chooseForm(accept: string, asked: Asked): Form {
   const entries = parseAccept(accept);
@@ -66,13 +69,16 @@ export function chooseForm(accept: string, asked: Asked): Form {
   });
 }
 
-/** The syntax of a refusal, which is sent whatever is wanted. */
+/** The syntax for an error response, which falls back to JSON. */
 export function chooseSyntax(accept: string): Form["syntax"] {
   const syntaxes = parseAccept(accept).map((entry) => syntaxOf(entry, { verb: "get" }));
   return syntaxes.find((each) => each !== undefined) ?? "json";
 }
 
-/** The real server looks twice: first at the plain types, for built-in kinds only. */
+/**
+ * For built-in kinds, the real server first checks the bare media types, with a different error
+ * message.
+ */
 function checkTypes(entries: readonly Entry[], { verb }: Asked): void {
   const isList = verb === "list" || verb === "watch";
   const isOffered = entries.some(({ type }) => type === "*/*" || OBJECT_TYPES.includes(type));
@@ -90,7 +96,7 @@ function syntaxOf({ type }: Entry, { verb }: Pick<Asked, "verb">): Form["syntax"
   return type === "application/yaml" && verb !== "watch" ? "yaml" : undefined;
 }
 
-/** The form, or none when a shape is asked for that does not exist. */
+/** Returns `undefined` for an unsupported shape. */
 function formOf({ params }: Entry, syntax: Form["syntax"]): Form | undefined {
   const as = params.get("as");
   if (as === undefined) {
@@ -104,7 +110,10 @@ function formOf({ params }: Entry, syntax: Form["syntax"]): Form | undefined {
   return version === "v1" || version === "v1beta1" ? { syntax, shape, version } : undefined;
 }
 
-/** The entries of an `Accept` header, the most wanted first; weight 0 is no refusal. A header that is missing or empty wants anything. */
+/**
+ * The entries of an `Accept` header, most preferred first. Weight 0 does not exclude an entry. An
+ * empty header accepts anything.
+ */
 export function parseAccept(accept: string): readonly Entry[] {
   const written = accept.trim() === "" ? "*/*" : accept;
   return written
@@ -126,7 +135,6 @@ function parseEntry(text: string): Entry {
   return { type: type.toLowerCase(), params, weight: Number.isNaN(weight) ? 1 : weight };
 }
 
-/** A body on its way to `answerCall`. */
 interface Sent {
   readonly verb: Verb;
   readonly isCustom: boolean;
@@ -135,7 +143,7 @@ interface Sent {
   readonly hasBody: boolean;
 }
 
-/** @throws {StatusError} 415 when a body of this type is not taken for this verb. */
+/** @throws {StatusError} 415 if the verb does not accept this content type. */
 export function checkContentType({ verb, isCustom, contentType, hasBody }: Sent): void {
   if (verb === "patch") {
     if (patchTypesOf({ isCustom }).includes(contentType)) return;

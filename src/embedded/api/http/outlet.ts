@@ -1,11 +1,17 @@
-/** At most so much is handed to a connection at once: encrypted bytes are nobody else's, those that wait here are shared. */
+/**
+ * The most bytes written to a connection at once. Queued buffers are shared between clients, but
+ * TLS copies written ones.
+ */
 const PIECE_BYTES = 64 * 1024;
-/** A client that has taken nothing for so long may be cut off in the middle of an answer when others need the room. */
+/** A client that has read nothing for this long may be disconnected when memory is needed. */
 const PATIENCE_MS = 10_000;
-/** And so may one that has taken less than this, on the whole, since it had something to take: a drop now and then is no reading. */
+/**
+ * So may a client whose average rate is below this, so that trickling reads cannot hold memory for
+ * hours.
+ */
 const TAKEN_BYTES_MIN_PER_MS = 256;
 
-/** A response, as Node has it. */
+/** The parts of `ServerResponse` that are used here. */
 interface Connection {
   readonly writableLength: number;
   on(event: "close" | "drain", listener: () => void): unknown;
@@ -14,20 +20,20 @@ interface Connection {
   destroy(): unknown;
 }
 
-/** The way of one answer to its client: in pieces, each as soon as the client has taken the one before. */
+/** Writes one response in chunks, respecting backpressure. */
 export class Outlet implements Laggard {
   readonly #response: Connection;
   readonly #backlog: Backlog;
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** How much of the first that waits is handed on already. */
+  /** How much of the first queued buffer has been written. */
   #handedBytes = 0;
   #isBlocked = false;
   #isEnding = false;
   #isOver = false;
   #isWatch = false;
   #movedAt = performance.now();
-  /** Since when it has something to take, and how much was handed on since then. */
+  /** When the client last had nothing to read. The average rate is measured from here. */
   #beganAt = this.#movedAt;
   #takenBytes = 0;
 
@@ -52,7 +58,10 @@ export class Outlet implements Laggard {
     return this.#waitingBytes - this.#handedBytes + this.ownBytes;
   }
 
-  /** Who watches can come back where it was; of an answer all is lost, so it goes only when its client seems to be gone. */
+  /**
+   * A watch can resume, so it may always be evicted. Another response is evicted only if its client
+   * has stalled.
+   */
   get isExpendable(): boolean {
     if (this.unreadBytes === 0) return false;
     return this.#isWatch || this.#isGone;
@@ -64,12 +73,11 @@ export class Outlet implements Laggard {
     return now - this.#movedAt > PATIENCE_MS || now - this.#beganAt > allowedMs;
   }
 
-  /** From now on it is a watch. */
   becomeWatch(): void {
     this.#isWatch = true;
   }
 
-  /** The bytes may be shared with other outlets: nobody changes them. */
+  /** The buffer may be shared with other responses, so it must not be modified. */
   send(bytes: Buffer): void {
     if (this.#isOver || bytes.length === 0) return;
     if (this.#waiting.length === 0) this.#movedAt = performance.now();
@@ -81,7 +89,7 @@ export class Outlet implements Laggard {
     if (isNew && this.#isWatch && this.unreadBytes > 0) this.#backlog.makeRoom();
   }
 
-  /** Ends the answer when all that waits is sent. */
+  /** Ends the response once the queue is written. */
   end(): void {
     this.#isEnding = true;
     this.#pump();
@@ -129,37 +137,41 @@ export class Outlet implements Laggard {
   }
 }
 
-/** An answer whose client may be slower than we are. */
+/** A response that its client may read slowly. */
 export interface Laggard {
-  /** Unread bytes that stand in memory for this answer alone. */
+  /** Unread bytes that are buffered for this response alone. */
   readonly ownBytes: number;
-  /** All unread bytes, also those that other answers wait with. */
+  /** All unread bytes, including those shared with other responses. */
   readonly unreadBytes: number;
-  /** Whether it may be cut off for the others' sake. */
+  /** Whether it may be disconnected to free memory. */
   readonly isExpendable: boolean;
-  /** Cuts it off, which takes it out of the backlog at once. */
+  /** Disconnects the client, and removes the response from the backlog at once. */
   cut(): void;
 }
 
-/** What clients have asked for and not read yet, and what they have sent of requests that are not whole. All of it stands in memory. */
+/** Limits the memory used by unread responses and incomplete request bodies. */
 export interface Backlog {
-  /** Counts what an answer has of its own. */
+  /** Starts counting a response's own buffered bytes. */
   add(answer: Laggard): void;
   remove(answer: Laggard): void;
-  /** Counts bytes that wait for a client, once however many wait with the same. @returns whether nobody did so far. */
+  /** Counts a queued buffer once, however many responses share it. Returns whether it is new. */
   hold(bytes: Buffer): boolean;
   /** Undoes one `hold`. */
   release(bytes: Buffer): void;
-  /** Counts bytes of a request that is not whole yet, or with a negative number takes them out again. */
+  /** Counts bytes of an incomplete request body. A negative number releases them. */
   receive(bytes: number): void;
   /**
-   * When more waits than should, cuts off the largest of those that may be, until it is not so.
-   * @returns whether there is room now; else nothing more should be begun.
+   * Disconnects the largest evictable responses until the backlog is within its limit.
+   *
+   * @returns whether there is room. If not, new requests should be rejected.
    */
   makeRoom(): boolean;
 }
 
-/** Of all together. A single answer may be larger: it is what somebody asked for when nothing else was waiting. */
+/**
+ * The limit for the whole backlog. A single response may exceed it, if there was room when it
+ * started.
+ */
 const BYTES_MAX = 128 * 1024 * 1024;
 
 export function openBacklog(): Backlog {
@@ -203,7 +215,7 @@ export function openBacklog(): Backlog {
   };
 }
 
-/** The largest first. */
+/** The evictable responses, largest first. */
 function expendable(answers: ReadonlySet<Laggard>): readonly Laggard[] {
   return [...answers]
     .filter(({ isExpendable }) => isExpendable)

@@ -7,19 +7,19 @@ import type { ApiRequest } from "./api-request.ts";
 import { chooseSyntax, type Form } from "./negotiation.ts";
 import type { Outlet } from "./outlet.ts";
 
-/** An answer that is complete. */
+/** A complete response. */
 export interface Reply {
   readonly status: number;
-  /** Empty when there is nothing to say. */
+  /** Empty if there is no body. */
   readonly contentType: string;
   readonly headers?: Readonly<Record<string, string | readonly string[]>>;
   readonly body: string | Buffer;
 }
 
-/** People who look with a browser or curl get indented JSON, as from the real server. */
+/** Browsers, curl and wget get indented JSON, as from the real server. */
 const PEOPLE = /^(?:curl|Wget|Mozilla\/5\.0)/;
 
-/** YAML 1.1, as the readers of Kubernetes have it: a text such as `yes` or a time is quoted. */
+/** Kubernetes parses YAML 1.1, so strings such as `yes` and timestamps must be quoted. */
 const YAML_STYLE = {
   version: "1.1",
   sortMapEntries: true,
@@ -29,7 +29,6 @@ const YAML_STYLE = {
 
 const NO_CACHE = "no-cache, private";
 
-/** An object in the syntax that was asked for. */
 export function objectReply(
   object: JsonObject,
   {
@@ -49,7 +48,10 @@ export function objectReply(
   return { status, contentType: "application/json", body: jsonText(object, request) };
 }
 
-/** JSON as one line, or indented and then without an end of line. Characters that mean something in HTML are escaped, as Go does it. */
+/**
+ * One line of JSON, or indented JSON without a final newline. HTML characters are escaped, as in
+ * Go.
+ */
 export function jsonText(value: JsonObject, request: ApiRequest): string {
   return isPretty(request)
     ? withoutHtml(JSON.stringify(value, undefined, 2))
@@ -64,7 +66,7 @@ export function emptyReply(status: number, headers: Reply["headers"] = {}): Repl
   return { status, contentType: "", headers, body: "" };
 }
 
-/** A refusal as a `Status` object. */
+/** An error as a `Status` object. */
 export function refusalReply(error: StatusError, request: ApiRequest | undefined): Reply {
   const seconds = error.details?.["retryAfterSeconds"];
   const warning = warningHeaders(error.warnings);
@@ -86,7 +88,7 @@ export function sendReply(
   reply: Reply,
 ): void {
   if (response.headersSent || response.destroyed) return;
-  // Bytes, not text: Node would write the head in the encoding of a text that follows it.
+  // Send a buffer: with a string, Node would write the headers in that string's encoding.
   const body = Buffer.from(reply.body);
   response.writeHead(reply.status, {
     "cache-control": NO_CACHE,
@@ -104,7 +106,9 @@ function isPretty({ query, userAgent }: ApiRequest): boolean {
   return pretty === null ? PEOPLE.test(userAgent) : pretty !== "false" && pretty !== "0";
 }
 
-/** Characters of all warnings of one answer; longer ones are cut, as in the real server. */
+/**
+ * The total length of a response's warnings. Beyond it they are truncated, as in the real server.
+ */
 const TOTAL_MAX = 4096;
 const CUT_MAX = 256;
 
@@ -120,7 +124,7 @@ export function warningHeaders(warnings: readonly string[]): readonly string[] {
   });
 }
 
-/** A header holds bytes: UTF-8 written one character for each byte, without control characters. */
+/** Encodes a header value as UTF-8, one character per byte, without control characters. */
 function headerText(text: string): string {
   // oxlint-disable-next-line no-control-regex -- exactly these are not allowed in a header
   const plain = text.replaceAll(/[\u0000-\u001f\u007f]/g, " ");

@@ -1,26 +1,25 @@
 import type { Resource } from "../../kinds/model/resource.ts";
 
-/** What the path of a request names. */
+/** What a request's path refers to. */
 export type Target =
   | ObjectsTarget
   | { readonly kind: "discovery"; readonly document: Discovery }
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
   | { readonly kind: "about"; readonly document: About }
-  /** Nothing: the group does not exist (plain text), or the group says no (a `Status`). */
+  /** A 404: plain text for an unknown group, or a `Status` from a known one. */
   | { readonly kind: "nothing"; readonly form: "text" | "status" };
 
-/** A collection, an object or a part of one; the fields are those of `ObjectCall`. */
+/** A collection, object or subresource. The fields are those of `ObjectCall`. */
 export interface ObjectsTarget {
   readonly kind: "objects";
   readonly resource: Resource;
   readonly namespace: string;
   readonly name: string;
   readonly subresource: string;
-  /** Below `/watch/`, as older clients ask. */
+  /** True for the legacy `/watch/` paths. */
   readonly isWatch: boolean;
 }
 
-/** Which groups, versions and kinds there are. */
 export type Discovery =
   | { readonly kind: "core-versions" }
   | { readonly kind: "groups" }
@@ -32,13 +31,12 @@ export type Discovery =
       readonly isCustom: boolean;
     };
 
-/** What the types of the kinds are. */
 export type OpenApiDocument =
   | { readonly kind: "whole" }
   | { readonly kind: "index" }
   | { readonly kind: "group"; readonly path: string };
 
-/** What else the server says about itself. */
+/** The path list, the version and the health endpoints. */
 export type About =
   | { readonly kind: "paths" }
   | { readonly kind: "version" }

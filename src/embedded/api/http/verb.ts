@@ -10,7 +10,7 @@ import type { Resource, World } from "../../kinds/model/resource.ts";
 import { isTrue } from "../../requests/call/options.ts";
 import type { ObjectsTarget } from "./target.ts";
 
-/** What a request wants. Only `watch` does not go on to `answerCall`. */
+/** All verbs except `watch` are handled by `handleCall`. */
 export type Verb =
   | "get"
   | "list"
@@ -36,12 +36,13 @@ const OF_COLLECTION: ReadonlyMap<string, Verb> = new Map([
 
 const OF_CUSTOM_OBJECT = new Map<string, Verb>([...OF_OBJECT, ["POST", "create"]]);
 const OF_CUSTOM_COLLECTION = new Map([...OF_OBJECT, ...OF_COLLECTION]);
-/** Verbs that a collection of custom objects knows only to ask for a name. */
+/** On a collection of custom resources, these verbs fail with "name must be provided". */
 const NAMED: readonly Verb[] = ["update", "patch"];
 
 /**
- * What a method means for a target; `undefined` when the path is none for this method.
- * @throws {StatusError} 404 or 405 when the kind does not know it.
+ * The verb for a method and target, or `undefined` for a plain 404.
+ *
+ * @throws {StatusError} 404 or 405 if the kind does not support it.
  */
 export function chooseVerb(
   method: string,
@@ -63,13 +64,15 @@ function builtInVerb(method: string, target: ObjectsTarget): Verb {
   return verb;
 }
 
-/** Without a namespace, namespaced objects can only be listed; below `/watch/` everything can only be watched. */
+/**
+ * Without a namespace, a namespaced kind can only be listed. The `/watch/` paths allow only GET.
+ */
 function isOutOfPlace(verb: Verb, { resource, namespace, isWatch }: ObjectsTarget): boolean {
   const isElsewhere = resource.isNamespaced && namespace === "" && verb !== "list";
   return isElsewhere || (isWatch && verb !== "list" && verb !== "get");
 }
 
-/** Kinds that are only asked have no paths of objects. */
+/** Review kinds are never stored, so they have no object paths. */
 function isStored(resource: Resource): boolean {
   return resource.verbs.includes("get");
 }
@@ -82,7 +85,7 @@ function subresourceVerb(method: string, { resource, subresource }: ObjectsTarge
   return verb;
 }
 
-/** Kinds of CRDs are served by other code in the real server, which words things differently. */
+/** The real server handles custom resources in separate code, with different errors. */
 function customVerb(method: string, target: ObjectsTarget): Verb | undefined {
   const { resource, namespace, name, subresource } = target;
   const asked = method === "HEAD" ? "GET" : method;
@@ -111,7 +114,7 @@ function unsupported(verb: string, resource: Resource): StatusError {
   });
 }
 
-/** One object is watched only below `/watch/`. */
+/** A single object can be watched only through `/watch/`. */
 function isWatching(target: ObjectsTarget, verb: Verb, query: URLSearchParams): boolean {
   if (target.isWatch) return true;
   return verb === "list" && target.subresource === "" && isTrue(query.get("watch"));
@@ -119,12 +122,12 @@ function isWatching(target: ObjectsTarget, verb: Verb, query: URLSearchParams): 
 
 const CONNECTIONS = ["attach", "exec", "portforward", "proxy"];
 
-/** Whether a request wants to reach into a pod. */
+/** Whether the request is for a streaming subresource of a pod, such as `exec`. */
 export function isConnection({ resource, subresource }: ObjectsTarget): boolean {
   return resource.group === "" && resource.plural === "pods" && CONNECTIONS.includes(subresource);
 }
 
-/** Why it cannot: there is no such pod, or nothing runs in it. */
+/** Such requests always fail: the pod is missing, or it has no real containers. */
 export function refuseConnection(target: ObjectsTarget, { store }: World): StatusError {
   const { resource, namespace, name, subresource } = target;
   const pod = store.get({ group: "", plural: "pods", namespace, name });

@@ -11,7 +11,7 @@ const TABLE = new URL("./wire-fields.json", import.meta.url);
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
 
-/** `NUMBER:NAME` of each field by the name of the type. @see test/real/make-wire-table.ts */
+/** Field names by number, for each type. @see test/real/make-wire-table.ts */
 type WireTable = ReadonlyMap<string, ReadonlyMap<number, string>>;
 
 /** Reads objects that typed clients, such as `kubectl create`, send as Protocol Buffers. */
@@ -26,7 +26,9 @@ export class ProtobufDecoder {
   }
 
   /**
-   * An object of a built-in kind. @throws {WireError} when it is damaged or of another kind.
+   * Decodes an object of a built-in kind.
+   *
+   * @throws {WireError} if it is malformed or of an unknown kind.
    * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
    */
   decode(body: Buffer): JsonObject {
@@ -65,7 +67,7 @@ export class ProtobufDecoder {
         return Object.entries(this.#struct(bytesOf(last), inner));
       }
       const type = name === undefined ? undefined : schema.properties.get(name);
-      // A field of a later version is left out, as the real server does it.
+      // Unknown fields, as from a newer client, are dropped like on the real server.
       if (name === undefined || type === undefined) return [];
       const value = this.#value(fields, { schema: type, depth: depth + 1 });
       return value === undefined ? [] : [[name, value]];
@@ -73,7 +75,7 @@ export class ProtobufDecoder {
     return Object.fromEntries(entries);
   }
 
-  /** The value of a field that is on the wire once, or several times for lists and maps. */
+  /** Decodes a field. Lists and maps occur on the wire once per item. */
   #value(fields: readonly WireField[], { schema, depth }: Reading): Json | undefined {
     const { items, values } = schema;
     if (schema.type === "array" && items !== undefined) {
@@ -106,12 +108,11 @@ export class ProtobufDecoder {
   }
 }
 
-/** What a message is read as. */
 interface Reading {
   readonly schema: Schema;
-  /** How many messages it lies in. */
+  /** The nesting depth. */
   readonly depth: number;
-  /** The type whose field numbers count, when it is written in place in `schema`. */
+  /** The type whose field numbers apply, for a struct that is inlined in `schema`. */
   readonly row?: string;
 }
 
@@ -134,7 +135,7 @@ function scalarOf(field: WireField, schema: Schema): Json | undefined {
   }
 }
 
-/** Some texts are messages on the wire; a time that was not set is an empty one. */
+/** Some JSON strings are messages on the wire. An unset time is an empty message. */
 function textOf(bytes: Buffer, format: string): string | undefined {
   switch (format) {
     case "byte":
@@ -164,7 +165,7 @@ function intOrString(bytes: Buffer): Json {
   return isText ? bytesOf(fields.get(3)).toString("utf8") : numberOf(fields.get(2));
 }
 
-/** JSON inside of a message. */
+/** Parses JSON that is embedded in a message. */
 function rawOf(bytes: Buffer): Json | undefined {
   const raw = bytesOf(fieldsByNumber(bytes).get(1)).toString("utf8");
   if (raw === "") return undefined;
@@ -202,21 +203,21 @@ function parseRow(row: string): ReadonlyMap<number, string> {
   );
 }
 
-/** One field of a message as it lies on the wire. */
 type WireField = { readonly number: number } & (
   | { readonly kind: "varint"; readonly value: bigint }
   | { readonly kind: "double"; readonly value: number }
   | { readonly kind: "bytes"; readonly value: Buffer }
 );
 
-/** A message does not follow the rules of Protocol Buffers. */
+/** A malformed Protocol Buffers message. */
 export class WireError extends Error {
   override readonly name = "WireError";
 }
 
 /**
- * The fields of a message in their order.
- * @throws {WireError} when it ends too early or uses what Kubernetes does not.
+ * The fields of a message, in order.
+ *
+ * @throws {WireError} if it is truncated, or uses a wire type that Kubernetes does not.
  * @see https://protobuf.dev/programming-guides/encoding/
  */
 function readFields(message: Buffer): readonly WireField[] {
@@ -226,7 +227,7 @@ function readFields(message: Buffer): readonly WireField[] {
     while (reader.pos < reader.len) fields.push(readField(reader));
   } catch (cause) {
     if (cause instanceof WireError) throw cause;
-    // The API server's messages.
+    // These texts match the real server's.
     throw new WireError(
       cause instanceof RangeError ? "unexpected EOF" : "proto: integer overflow",
       { cause },

@@ -1,22 +1,22 @@
 import type { JsonObject } from "../../../core/object/json.ts";
 import { type Change, withRevision } from "../../store/object-store.ts";
 
-/** One line of a watch, before its object is brought into the form that the client asked for. */
+/** A watch event, before its object is converted to the requested format. */
 export interface WatchEvent {
   readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK" | "ERROR";
   readonly object: JsonObject;
 }
 
-/** Which objects a watch is about. */
+/** The objects that a watch selects. */
 export interface Watched {
-  /** Empty for all. */
+  /** Empty for all namespaces. */
   readonly namespace: string;
   readonly selects: (object: JsonObject) => boolean;
 }
 
 /**
- * What a change means for one watch; `undefined` for nothing. An object that leaves the selection is gone for this watch:
- * it is told as it was before, with the version of the change.
+ * The event that a change causes in one watch, if any. An object that leaves the selection is
+ * reported as DELETED, with its previous content and the new resource version.
  */
 export function eventOf(change: Change, { namespace, selects }: Watched): WatchEvent | undefined {
   if (namespace !== "" && change.place.namespace !== namespace) return undefined;
@@ -27,14 +27,14 @@ export function eventOf(change: Change, { namespace, selects }: Watched): WatchE
   return { type: "DELETED", object: withRevision(change.before, change.revision) };
 }
 
-/** What a line of a watch depends on, besides the change. */
+/** The cache key of a watch line, apart from the change. */
 interface LineForm {
-  /** Resources that are the same object have the same version and schema. */
+  /** Compared by identity, which implies the same version and schema. */
   readonly resource: object;
   readonly text: string;
 }
 
-/** Makes each line of the change that is told just now once for all watches of one form. */
+/** Serializes the current change once for all watches that use the same format. */
 export class ToldLines {
   #change: Change | undefined;
   readonly #lines = new Map<object, Map<string, Buffer>>();

@@ -2,16 +2,15 @@ import { type Fault, forbidden, invalidObject, notSupported } from "../../base/f
 import { isTrue, wholeNumber } from "../../requests/call/options.ts";
 import { readVersion } from "../../requests/call/resource-version.ts";
 
-/** What a watch is to tell. */
 export interface WatchOptions {
-  /** Changes after this version; 0 for those from now on. */
+  /** Send changes after this resource version. 0 means from now on. */
   readonly after: number;
-  /** All objects that there are come first, as ADDED. */
+  /** Start with an ADDED event for each existing object. */
   readonly sendsInitial: boolean;
-  /** A bookmark says where the initial events end. */
+  /** Send a bookmark after the initial events. */
   readonly marksInitialEnd: boolean;
   readonly sendsBookmarks: boolean;
-  /** Seconds until the watch ends by itself; `undefined` when the client leaves that to the server. */
+  /** `undefined` leaves the timeout to the server. */
   readonly timeoutSeconds: number | undefined;
 }
 
@@ -19,8 +18,9 @@ const MATCH = "resourceVersionMatch";
 const NOT_OLDER = "NotOlderThan";
 
 /**
- * The options of a watch, from its query.
- * @throws {StatusError} 400, 422 or 500 as the real server has it for each of them.
+ * Parses the query of a watch.
+ *
+ * @throws {StatusError} 400, 422 or 500, matching the real server.
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
  */
 export function readWatchOptions(query: URLSearchParams): WatchOptions {
@@ -42,7 +42,7 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
 
 type Sends = "asked" | "declined" | "unsaid";
 
-/** A watch from no version or 0, as older clients ask for it, is one with initial events. */
+/** A legacy watch without a resource version, or from 0, implies initial events. */
 function sendsInitialEvents(query: URLSearchParams): Sends {
   const written = query.get("sendInitialEvents");
   if (written !== null) return isTrue(written) ? "asked" : "declined";

@@ -10,39 +10,42 @@ import type { Outlet } from "../http/outlet.ts";
 import { eventOf, type ToldLines, type WatchEvent, type Watched } from "./watch-events.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
-/** A watch on its way to one client. */
 interface WatchRequest extends Watched {
   readonly resource: Resource;
   readonly options: WatchOptions;
-  /** Brings an object into the form the client asked for; `undefined`, which ends the watch, when it has none. `isFirst`: of the stream. */
+  /**
+   * Converts an object to the requested format. Returning `undefined` ends the watch. `isFirst`
+   * marks the stream's first event.
+   */
   readonly shape: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
-  /** Name of a form whose lines are the same for all watches that ask for it; `undefined` where each has its own. */
+  /** Watches with the same name share their serialized lines. `undefined` turns sharing off. */
   readonly form: string | undefined;
   readonly told: ToldLines;
-  /** Takes what no client can answer for. */
+  /** Receives internal errors. */
   readonly onDefect: (error: unknown) => void;
 }
 
-/** Who watches. */
 export interface WatchClient {
   readonly response: ServerResponse;
-  /** Of the response. */
   readonly outlet: Outlet;
 }
 
 const LIMITS = {
-  /** Bytes that a client may leave unread before it is cut off. */
+  /** A client with more unread bytes is disconnected. */
   unreadBytes: 16 * 1024 * 1024,
   bookmarkMs: 60_000,
   /** A last bookmark comes this long before the end. */
   farewellMs: 2000,
-  /** A watch without a time of its own ends by itself between this and twice this. */
+  /** A watch without `timeoutSeconds` ends after one to two times this. */
   timeoutMs: 30 * 60_000,
 } as const;
 
 const INITIAL_END = { "k8s.io/initial-events-end": "true" };
 
-/** Streams changes to a client until it leaves, its time is over or the server closes. @returns the stop function. */
+/**
+ * Streams changes until the client disconnects, the watch times out or the server closes. Returns a
+ * function that stops it.
+ */
 export function startWatch(request: WatchRequest, client: WatchClient, world: World): () => void {
   const watch = new Watch(request, client, world);
   watch.start();
@@ -89,7 +92,7 @@ class Watch {
     this.#client.outlet.end();
   }
 
-  /** What lies before the first change that is still to come. */
+  /** Sends the existing objects, or the changes since the requested version. */
   #sendPast(): void {
     const { resource, options } = this.#request;
     const { store } = this.#world;
@@ -174,7 +177,7 @@ class Watch {
     if (event !== undefined) this.#send(event, change);
   }
 
-  /** A defect here must neither stop the write that is told nor other watches. */
+  /** An internal error here must not fail the write that caused the event, or other watches. */
   #send(event: WatchEvent, change?: Change): void {
     if (this.#isOver) return;
     try {
@@ -222,7 +225,7 @@ function lineOf(event: WatchEvent): Buffer {
   return Buffer.from(`${JSON.stringify(event)}\n`);
 }
 
-/** Spread, so that the watches of a start do not all come back at once. */
+/** Jittered, so that watches that started together do not all reconnect at once. */
 function ownTimeoutMs(): number {
   return Math.round(LIMITS.timeoutMs * (1 + Math.random()));
 }
@@ -235,8 +238,8 @@ function tooOld(asked: number, oldest: number): StatusError {
 }
 
 /**
- * Whether a change of a definition ends the watches of a resource: it is gone or served in another way. Clients then look
- * again what there is.
+ * Whether a CRD's deletion or change ends the watches of its resource, so that clients repeat
+ * discovery.
  */
 export function endsWatch(change: Change, { isCustom, group, plural }: Resource): boolean {
   if (!isCustom || change.place.name !== `${plural}.${group}`) return false;

@@ -37,12 +37,14 @@ const WARNINGS: ReadonlyMap<string, Warn> = new Map<string, Warn>([
 const TEMPLATE = ["spec", "template"];
 const JOB_TEMPLATE = ["spec", "jobTemplate", "spec", "template"];
 
-/** What a write of a built-in kind is warned of though it is allowed. @param kind - As `Deployment.apps`. */
+/**
+ * The function that returns the warnings for a write of a built-in kind, such as `Deployment.apps`.
+ */
 export function warningsOf(kind: string): Warn {
   return WARNINGS.get(kind) ?? (() => []);
 }
 
-/** Of a template, when the spec changes at all. */
+/** The pod template's warnings, if the spec has changed. */
 function templateWarnings(
   next: JsonObject,
   live: JsonObject | undefined,
@@ -59,7 +61,7 @@ function namedWarnings(next: JsonObject, live: JsonObject | undefined): readonly
   ];
 }
 
-/** Annotations count as a change, for they are handed on to its ReplicaSets. */
+/** Changed annotations count as a change, because they are copied to the ReplicaSets. */
 function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   const isSame =
     live !== undefined &&

@@ -17,8 +17,9 @@ import type { World } from "../model/resource.ts";
 const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
 
 /**
- * What a new pod gets beyond its defaults, in the order of the server's admission plugins.
- * @throws {StatusError} 403 when a service account, a priority class or a runtime class is missing.
+ * Admits a new pod, in the order of the real server's admission plugins.
+ *
+ * @throws {StatusError} 403 if its service account, priority class or runtime class is missing.
  * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  */
 export function admitPod(pod: JsonObject, world: World): JsonObject {
@@ -30,7 +31,7 @@ export function admitPod(pod: JsonObject, world: World): JsonObject {
   return { ...served, spec: tolerant, status: initialStatus(tolerant, world.now()) };
 }
 
-/** What an update of a pod keeps when it is left out. */
+/** Restores fields that admission set, if an update omits them. */
 export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(next, "spec") ?? {};
   const was = objectAt(live, "spec") ?? {};
@@ -41,7 +42,7 @@ export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(kept) }) };
 }
 
-/** A negative time to stop in stands for the shortest one. */
+/** A negative grace period becomes one second. */
 function graceOf(pod: JsonObject): JsonObject {
   const seconds = numberAt(objectAt(pod, "spec"), "terminationGracePeriodSeconds") ?? 0;
   return seconds < 0 ? { terminationGracePeriodSeconds: 1 } : {};
@@ -75,12 +76,12 @@ function gatedCondition(now: number): JsonObject {
   };
 }
 
-/** Seconds that a pod stays on a node that is not well. */
+/** How long a pod tolerates a node that is not ready or unreachable. */
 const SECONDS = 300;
 
 const TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
-/** A pod stays a while on a node that is not well, unless it says otherwise itself. */
+/** Like the DefaultTolerationSeconds admission plugin, adds the tolerations that the pod lacks. */
 function addTolerations(spec: JsonObject): JsonObject {
   const tolerations = listAt(spec, "tolerations").filter(isJsonObject);
   const missing = TAINTS.filter((key) => !tolerations.some((each) => covers(each, key)));
@@ -101,7 +102,7 @@ function covers(toleration: JsonObject, key: string): boolean {
 
 const CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
 
-/** Classes that every cluster has. */
+/** Built-in priority classes. */
 const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
   ["system-cluster-critical", 2_000_000_000],
   ["system-node-critical", 2_000_001_000],
@@ -114,8 +115,9 @@ interface Priority {
 }
 
 /**
- * The fields of a new pod's spec that its priority class decides.
- * @throws {StatusError} 403 when there is no such class, or the pod says other figures than its class.
+ * The fields that a new pod gets from its priority class.
+ *
+ * @throws {StatusError} 403 if the class is missing, or the pod's values conflict with it.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
 function podPriority(pod: JsonObject, world: World): JsonObject {
@@ -151,7 +153,7 @@ function priorityOf(pod: JsonObject, world: World): Priority {
   return { className: name, value, preemption: "PreemptLowerPriority" };
 }
 
-/** The class for pods that name none: of several the one of the least priority. */
+/** The default priority class. If there are several, the lowest wins. */
 function globalDefault(world: World): Priority {
   const classes = world.store
     .list(CLASSES)
@@ -176,10 +178,7 @@ function refused(pod: JsonObject, why: string): Error {
 
 const COUNTED = ["cpu", "memory"];
 
-/**
- * How well a pod is treated when a node runs out of something.
- * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/
- */
+/** @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
   const ofPod = objectAt(spec, "resources");
   const all =
@@ -211,15 +210,16 @@ function amountOf(resources: JsonObject, side: string, name: string): bigint {
 
 const MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/** An hour and a few seconds by which the server knows its own tokens. */
+/** The real server recognizes the tokens that it injected by this exact lifetime. */
 const TOKEN_SECONDS = 3607;
 
 const SUFFIX_LENGTH = 5;
 
 /**
- * Gives a pod its service account, the account's pull secrets, and the volume with its token.
- * @throws {StatusError} 403 when there is no such account. The account `default` may still be missing: it is made a moment
- *   after its namespace.
+ * Adds the service account, its pull secrets and the token volume to a pod.
+ *
+ * @throws {StatusError} 403 if the account is missing. `default` is exempt, because it is created
+ * shortly after its namespace.
  * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-service-account/
  */
 function addServiceAccount(pod: JsonObject, world: World): JsonObject {

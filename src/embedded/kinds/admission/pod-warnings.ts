@@ -8,7 +8,7 @@ import {
 } from "../../../core/object/json.ts";
 import { quantityNanos } from "../model/quantity.ts";
 
-/** Labels of nodes of long ago, with what is said about them. */
+/** Deprecated node labels and their warnings. */
 const OLD_LABELS: ReadonlyMap<string, string> = new Map([
   ["beta.kubernetes.io/arch", 'deprecated since v1.14; use "kubernetes.io/arch" instead'],
   ["beta.kubernetes.io/os", 'deprecated since v1.14; use "kubernetes.io/os" instead'],
@@ -30,7 +30,11 @@ const NO_SELECTOR = "a null labelSelector results in matching no pod";
 const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution";
 
-/** What is odd about the spec of a pod or a template, though it is allowed. @param at - Such as `spec.template.spec`. */
+/**
+ * The warnings for a pod spec.
+ *
+ * @param at Its field path, such as `spec.template.spec`.
+ */
 export function podWarnings(spec: JsonObject, at: string): readonly string[] {
   return [
     ...labelWarnings(spec, at),
@@ -141,7 +145,6 @@ const UNIT = 1_000_000_000n;
 /** Resources that are counted in bytes. */
 const IN_BYTES = ["memory", "ephemeral-storage"];
 
-/** What is odd about the containers of a pod, though it is allowed. */
 function containerWarnings(spec: JsonObject, at: string): readonly string[] {
   const ports = new Map<string, readonly string[]>();
   return ["initContainers", "containers"].flatMap((list) =>
@@ -183,7 +186,7 @@ function environmentWarnings(container: JsonObject, at: string): readonly string
   });
 }
 
-/** @param ports - Where each port of the pod was named before; added to. */
+/** @param ports The field paths at which each port has been seen so far. Updated in place. */
 function portWarnings(
   container: JsonObject,
   at: string,

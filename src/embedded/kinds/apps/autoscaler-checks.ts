@@ -5,7 +5,7 @@ import { quantityNanos } from "../model/quantity.ts";
 import { choiceFaults, itemFaults, objectFaults, requiredFaults } from "../syntax/field-checks.ts";
 import { selectorFaults } from "../syntax/selector.ts";
 
-/** Types of metrics, and the field that each one fills. */
+/** Each metric type, with the field that it requires. */
 const SOURCES: readonly (readonly [string, string])[] = [
   ["ContainerResource", "containerResource"],
   ["External", "external"],
@@ -120,7 +120,7 @@ function resourceNameFaults(source: JsonObject, at: string, field: string): read
   ];
 }
 
-/** What each source wants of its target beyond a good type. */
+/** Additional validation of the target, by metric source. */
 const TARGETS: ReadonlyMap<string, (target: JsonObject, at: string) => readonly Fault[]> = new Map([
   ["external", externalFaults],
   ["object", eitherFaults],

@@ -80,7 +80,7 @@ export function statefulSetFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Faults of the claims of a new StatefulSet. They do not change afterwards. */
+/** Runs only on create, because `volumeClaimTemplates` is immutable. */
 export function claimTemplateFaults(object: JsonObject): readonly Fault[] {
   return itemFaults(objectAt(object, "spec") ?? {}, "spec.volumeClaimTemplates", (claim, path) =>
     claimSpecFaults(objectAt(claim, "spec") ?? {}, `${path}.spec`),
@@ -106,7 +106,7 @@ export function replicationControllerFaults(object: JsonObject): readonly Fault[
   ];
 }
 
-/** The selector of a Deployment and its template, which belong together. */
+/** Validates the selector and the template, and that they match. */
 function selectedFaults(spec: JsonObject): readonly Fault[] {
   const selector = objectAt(spec, "selector");
   const template = objectAt(spec, "template") ?? {};
@@ -134,7 +134,7 @@ function statefulTemplateFaults(spec: JsonObject): readonly Fault[] {
     ...(faults.length > 0
       ? [invalid("spec.selector", selector ?? null, "")]
       : [...mismatchFaults(selector, template, TEMPLATE), ...templateFaults(template, TEMPLATE)]),
-    // The server looks at the labels twice, and says so twice.
+    // The real server validates the labels twice, and reports their errors twice.
     ...templateMetadataFaults(template, TEMPLATE),
     ...enduringFaults(template, TEMPLATE, "StatefulSet"),
   ];
@@ -156,7 +156,7 @@ function deadlineFaults(spec: JsonObject): readonly Fault[] {
   ];
 }
 
-/** The template of a StatefulSet as its pods will have it: with a volume for each of its claims. @param spec - Of the set. */
+/** A StatefulSet's pod template, with a volume added for each claim template. */
 function withClaimVolumes(spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const claims = listAt(spec, "volumeClaimTemplates").map((each) => {
@@ -171,7 +171,7 @@ function withClaimVolumes(spec: JsonObject): JsonObject {
   return { ...template, spec: { ...objectAt(template, "spec"), volumes: [...claims, ...own] } };
 }
 
-/** Faults of how pods of a Deployment are replaced. @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#strategy */
+/** @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#strategy */
 function deploymentStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   const path = `${at}.rollingUpdate`;
@@ -202,7 +202,6 @@ function deploymentRollingFaults(rolling: JsonObject, at: string): readonly Faul
   ];
 }
 
-/** As `deploymentStrategyFaults`, of a DaemonSet. */
 function daemonStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
@@ -235,7 +234,6 @@ function daemonRollingFaults(rolling: JsonObject, at: string): readonly Fault[] 
   ];
 }
 
-/** As `deploymentStrategyFaults`, of a StatefulSet. */
 function statefulStrategyFaults(strategy: JsonObject, at: string): readonly Fault[] {
   const rolling = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
@@ -256,7 +254,7 @@ function statefulStrategyFaults(strategy: JsonObject, at: string): readonly Faul
   }
 }
 
-/** The server shows its own form of a strategy. */
+/** The real server's message shows its internal Go struct. */
 function goStrategy(strategy: JsonObject): JsonObject {
   return { Type: strategy["type"] ?? "", RollingUpdate: null };
 }

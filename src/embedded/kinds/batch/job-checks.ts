@@ -28,10 +28,10 @@ const FIGURES = [
   "maxFailedIndexes",
 ];
 
-/** Pods of an indexed job at a time. */
+/** Applies to Indexed Jobs. */
 const PARALLELISM_MAX = 100_000;
 
-/** Eleven characters fewer than a label has, for the time in the names of its jobs. */
+/** A label's 63 characters, minus 11 for the timestamp suffix of its Jobs' names. */
 const CRON_NAME_MAX = 52;
 
 const UID_LABEL = "batch.kubernetes.io/controller-uid";
@@ -41,7 +41,7 @@ export function jobFaults(object: JsonObject): readonly Fault[] {
   return [...generatedFaults(object), ...jobTaskFaults(object)];
 }
 
-/** Faults of what a job is to do and of its selector, whoever chose it. */
+/** Validates a Job's spec and its selector, whether generated or manual. */
 export function jobTaskFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
@@ -101,7 +101,7 @@ function isZone(zone: string): boolean {
   return zone === "UTC" || Intl.supportedValuesOf("timeZone").includes(zone) || isOldZone(zone);
 }
 
-/** Zones that have another name today are known too. */
+/** Also accepts former names of time zones. */
 function isOldZone(zone: string): boolean {
   try {
     return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
@@ -124,7 +124,7 @@ function jobTemplateFaults(spec: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** The selector and the labels that the server makes itself must not be written by others. */
+/** Without `manualSelector`, the selector and labels must be those that the server generates. */
 function generatedFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
@@ -150,7 +150,11 @@ function generatedFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Faults of what a job is to do, but for its selector. @param at - Such as `spec.jobTemplate.spec`. */
+/**
+ * Validates a Job's spec, except for its selector.
+ *
+ * @param at Its field path, such as `spec.jobTemplate.spec`.
+ */
 function jobSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
   return [
     ...FIGURES.flatMap((field) => negativeFaults(spec, `${at}.${field}`)),
@@ -245,7 +249,7 @@ const FIXED = [
   "successPolicy",
 ];
 
-/** Where the pods of a job that waits may be sent, can still be said. */
+/** These may change while a Job is suspended and has never started. */
 const FREE_OF_SPEC = ["nodeSelector", "affinity", "tolerations", "schedulingGates"];
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#mutable-scheduling-directives */
@@ -255,7 +259,7 @@ export function jobUpdateFaults(next: JsonObject, live: JsonObject): readonly Fa
   );
 }
 
-/** A job with numbered pods may grow and shrink with its parallelism. */
+/** An Indexed Job may change `completions` together with `parallelism`. */
 function fieldFaults(next: JsonObject, live: JsonObject, field: string): readonly Fault[] {
   const spec = objectAt(next, "spec") ?? {};
   const isElastic =

@@ -2,7 +2,7 @@
 interface Field {
   readonly min: number;
   readonly max: number;
-  /** Names from `min` on. */
+  /** The names of the values, starting at `min`. */
   readonly names: readonly string[];
 }
 
@@ -30,11 +30,12 @@ const DESCRIPTORS = new Set([
 
 const EVERY = "@every ";
 
-/** Each digit has one place to stand, so that a long text is read once. */
+/** Unambiguous, so that a long input cannot cause backtracking. */
 const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
 
 /**
- * Why a text is no schedule, in the server's words; `undefined` for a good one.
+ * The real server's error message for an invalid schedule, or `undefined` for a valid one.
+ *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
  */
 export function scheduleFault(schedule: string): string | undefined {
@@ -69,7 +70,7 @@ function descriptorFault(text: string): string | undefined {
   return `failed to parse duration ${text}: time: invalid duration ${JSON.stringify(duration)}`;
 }
 
-/** `*`, `5`, `1-5`, each with a step. The first fault is a text. */
+/** Validates `*`, `5` or `1-5`, with an optional step. Returns the first error. */
 function rangeFault(text: string, field: Field): string | undefined {
   const [range = "", step, ...more] = text.split("/");
   const ends = endsOf(range, field);
@@ -81,7 +82,7 @@ function rangeFault(text: string, field: Field): string | undefined {
   return boundsFault(text, { ...ends, end: isOpen ? field.max : ends.end, size }, field);
 }
 
-/** First and last of a range; a text when there is a fault, empty for too many hyphens. */
+/** The bounds of a range, or an error message. An empty message means too many hyphens. */
 function endsOf(
   range: string,
   field: Field,
@@ -110,7 +111,7 @@ function boundsFault(
   return size === 0 ? `step of range should be a positive number: ${text}` : undefined;
 }
 
-/** A number or a name; the text of the fault when it is neither. */
+/** Parses a number or a name. Returns an error message if it is neither. */
 function numberOf(text: string, field: Field): number | string {
   const index = field.names.indexOf(text.toLowerCase());
   return index === -1 ? countOf(text) : index + field.min;

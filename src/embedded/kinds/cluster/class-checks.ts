@@ -3,7 +3,7 @@ import { type Fault, forbidden, invalid, required, tooManyBytes } from "../../ba
 import { labelKeyFaults, labelName } from "../../base/name-syntax.ts";
 import { choiceFaults, itemFaults, requiredFaults } from "../syntax/field-checks.ts";
 
-/** Of a priority that people give; more is the system's. */
+/** The highest user-defined priority. */
 const PRIORITY_MAX = 1_000_000_000;
 
 const SYSTEM_CLASSES = new Set(["system-node-critical", "system-cluster-critical"]);

@@ -2,7 +2,7 @@ import { type JsonObject, objectAt, textAt } from "../../../core/object/json.ts"
 import { type Fault, invalid, required, tooManyBytes } from "../../base/fault.ts";
 import { configKey } from "../../base/name-syntax.ts";
 
-/** Bytes of all values of a ConfigMap or a Secret. */
+/** The total size of a ConfigMap's or Secret's values, in bytes. */
 const SIZE_MAX = 1_048_576;
 
 const ACCOUNT_NAME = "kubernetes.io/service-account.name";

@@ -15,7 +15,6 @@ export function roleFaults(object: JsonObject): readonly Fault[] {
   );
 }
 
-/** As `roleFaults`, for roles of the whole cluster. */
 export function clusterRoleFaults(object: JsonObject): readonly Fault[] {
   const aggregation = objectAt(object, "aggregationRule");
   return [

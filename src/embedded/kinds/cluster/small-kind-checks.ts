@@ -113,7 +113,7 @@ export function nodeFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-/** An Event lies in the namespace of what it is about. */
+/** An Event must be in the namespace of its involved object. */
 export function eventFaults(object: JsonObject): readonly Fault[] {
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const about = textAt(object, "involvedObject", "namespace") ?? "";
@@ -183,7 +183,8 @@ const LEVELS = ["privileged", "baseline", "restricted"];
 const VERSION = /^(latest|v1\.\d+)$/;
 
 /**
- * Faults of the labels that choose the security standard of a namespace's pods. The standard itself is not enforced here.
+ * Validates a namespace's Pod Security labels. The standards themselves are not enforced.
+ *
  * @see https://kubernetes.io/docs/concepts/security/pod-security-admission/
  */
 export function namespaceFaults(object: JsonObject): readonly Fault[] {

@@ -2,12 +2,12 @@ import { type JsonObject, listAt, numberAt, objectAt, textAt } from "../../../co
 import { type Fault, invalid } from "../../base/fault.ts";
 import { negativeFaults } from "../syntax/field-checks.ts";
 
-/** Which figures a status has, and which of them are shares of others. */
+/** The counters in a workload's status. */
 interface Figures {
   readonly fields: readonly string[];
-  /** Parts of `replicas`. */
+  /** The counters that cannot exceed `replicas`. */
   readonly parts: readonly string[];
-  /** How the server calls `readyReplicas`, of which `availableReplicas` are a part. */
+  /** How the error message for `availableReplicas` names `readyReplicas`. */
   readonly ready: string;
 }
 
@@ -60,7 +60,7 @@ const FIGURES: ReadonlyMap<string, Figures> = new Map<string, Figures>([
   ],
 ]);
 
-/** An address of each family at most. */
+/** A pod has at most one address per IP family. */
 function addressFaults(status: JsonObject): readonly Fault[] {
   const addresses = listAt(status, "podIPs").map((each) => textAt(each, "ip") ?? "");
   const isSixes = addresses.map((each) => each.includes(":"));
@@ -69,7 +69,11 @@ function addressFaults(status: JsonObject): readonly Fault[] {
   return [invalid("status.podIPs", shown, "may specify no more than one IP for each IP family")];
 }
 
-/** Faults of the figures in the status of a workload. @param kind - As `Deployment.apps`. */
+/**
+ * Validates a workload's status counters, or a pod's addresses.
+ *
+ * @param kind Such as `Deployment.apps`.
+ */
 export function statusFaults(kind: string, object: JsonObject): readonly Fault[] {
   const figures = FIGURES.get(kind);
   const status = objectAt(object, "status");

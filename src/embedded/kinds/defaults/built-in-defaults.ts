@@ -36,12 +36,15 @@ import {
 
 const MILLI_NANOS = 1_000_000n;
 
-/** An object of a built-in kind as the server writes it down: brought into its form, and defaults filled in. Idempotent. */
+/** Normalizes a built-in object and fills in its defaults. Idempotent. */
 export function fillBuiltIn(object: JsonObject, schema: Schema): JsonObject {
   return filledStruct(decodeObject(object, schema).object, schema);
 }
 
-/** Own fields first, then the rules of the type, then the fields' values: a rule may add an object that is filled afterwards. */
+/**
+ * Applies fixed defaults, then the type's rule, then recurses, because a rule may add an object
+ * that needs defaults itself.
+ */
 function filledStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");
   const fixed = defaultValues(type);
@@ -59,7 +62,7 @@ function filledStruct(object: JsonObject, schema: Schema): JsonObject {
   ]);
 }
 
-/** Fields that Go writes down even when nobody set them. */
+/** The fields that Go serializes even when they are unset. */
 function zeroesOf(schema: Schema, object: JsonObject): [string, Json][] {
   return [...schema.properties].flatMap(([field, type]): [string, Json][] => {
     if (Object.hasOwn(object, field)) return [];
@@ -99,7 +102,7 @@ function filledValue(value: Json, schema: Schema): Json {
   return mapFields(value, (each) => filledValue(each, values));
 }
 
-/** Amounts of resources have no parts smaller than a thousandth. */
+/** Resource quantities are rounded up to thousandths. */
 function amountsInMilli(amounts: JsonObject): JsonObject {
   return mapFields(amounts, (amount) => {
     const isTiny = typeof amount === "string" && /[nu]$/.test(amount);
@@ -109,7 +112,7 @@ function amountsInMilli(amounts: JsonObject): JsonObject {
 
 type Rule = (value: JsonObject) => JsonObject;
 
-/** Defaults that depend on what stands beside them, by the short form of the type's name. */
+/** Defaults that depend on other fields, by short type name. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["apiextensions.v1.CustomResourceDefinition", customDefinitionDefaults],
   ["apiextensions.v1.CustomResourceConversion", customConversionDefaults],
@@ -141,7 +144,6 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["rbac.v1.Subject", subjectDefaults],
 ]);
 
-/** The rule of a built-in type; other types stay as they are. */
 function dependentDefaults(type: string): Rule {
   return RULES.get(type) ?? unchanged;
 }
@@ -151,8 +153,9 @@ function unchanged(value: JsonObject): JsonObject {
 }
 
 /**
- * Values of fields that are left out, whatever stands beside them, by the last three parts of the type's name. An empty object
- * is filled by its own type. Measured on kube-apiserver 1.34: each type was sent empty, and the audit log said what came of it.
+ * Fixed defaults, by the last three parts of the type's name. An empty object gets the defaults of
+ * its own type. Measured by sending each type empty to kube-apiserver 1.34 and reading its audit
+ * log.
  */
 const VALUES: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
   [

@@ -14,15 +14,15 @@ const RBAC = "rbac.authorization.k8s.io";
 
 export const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
-/** More retries than anybody waits for: each index counts its own. */
+/** With `backoffLimitPerIndex`, the overall limit defaults to the largest int32. */
 const NO_BACKOFF_LIMIT = 2_147_483_647;
 
-/** Figures of a rolling update only where it is one. */
+/** `rollingUpdate` gets defaults only for the RollingUpdate type. */
 export function rollingUpdateDefaults(strategy: JsonObject): JsonObject {
   return strategy["type"] === "RollingUpdate" ? { rollingUpdate: {}, ...strategy } : strategy;
 }
 
-/** A StatefulSet that names its strategy says the figures too, or has none. */
+/** A StatefulSet gets `rollingUpdate` defaults only if it omits the strategy's type. */
 export function statefulUpdateDefaults(strategy: JsonObject): JsonObject {
   if (strategy["type"] !== undefined) return strategy;
   return { rollingUpdate: {}, ...strategy, type: "RollingUpdate" };
@@ -36,7 +36,7 @@ export function daemonSetDefaults(object: JsonObject): JsonObject {
   return withMetadata(object, { annotations });
 }
 
-/** A Job's labels are those of its pods when it has none. */
+/** A Job without labels takes those of its pod template. */
 export function jobDefaults(job: JsonObject): JsonObject {
   const spec = objectAt(job, "spec") ?? {};
   const hasOneRun = spec["completions"] === undefined && spec["parallelism"] === undefined;
@@ -65,7 +65,7 @@ export function replicationControllerDefaults(object: JsonObject): JsonObject {
   return { ...labelled, spec: { ...spec, selector: labels } };
 }
 
-/** Each namespace can be selected by its name. */
+/** Adds the label that lets a namespace be selected by name. */
 export function namespaceDefaults(object: JsonObject): JsonObject {
   const name = textAt(object, "metadata", "name") ?? "";
   if (name === "") return object;
@@ -79,12 +79,12 @@ export function networkPolicySpecDefaults(spec: JsonObject): JsonObject {
   return { ...spec, policyTypes: ["Ingress", ...(hasEgress ? ["Egress"] : [])] };
 }
 
-/** A claim inside of a StatefulSet says what it is, whatever was written there. */
+/** A StatefulSet's claim template always gets this apiVersion and kind. */
 export function claimDefaults(claim: JsonObject): JsonObject {
   return { ...claim, apiVersion: "v1", kind: "PersistentVolumeClaim" };
 }
 
-/** The first range of addresses has a field of its own, and the field wins. */
+/** Keeps `podCIDR` and `podCIDRs` consistent. `podCIDR` wins. */
 export function nodeSpecDefaults(spec: JsonObject): JsonObject {
   const [first = ""] = listAt(spec, "podCIDRs");
   const range = spec["podCIDR"] ?? first;
@@ -119,7 +119,7 @@ export function probeDefaults(probe: JsonObject): JsonObject {
     : { ...probe, grpc: { ...grpc, service: grpc["service"] ?? "" } };
 }
 
-/** What is written as plain text is stored with the rest. */
+/** Merges `stringData` into `data`. */
 export function secretDefaults({ stringData, ...secret }: JsonObject): JsonObject {
   const texts = Object.entries(isJsonObject(stringData) ? stringData : {});
   if (texts.length === 0) return secret;
@@ -130,13 +130,13 @@ export function secretDefaults({ stringData, ...secret }: JsonObject): JsonObjec
   return { ...secret, data: { ...objectAt(secret, "data"), ...Object.fromEntries(data) } };
 }
 
-/** Users and groups belong to a group of the API, service accounts to the core. */
+/** Users and groups default to the RBAC API group. Service accounts stay in the core group. */
 export function subjectDefaults(subject: JsonObject): JsonObject {
   const isPerson = subject["kind"] === "User" || subject["kind"] === "Group";
   return isPerson && subject["apiGroup"] === undefined ? { ...subject, apiGroup: RBAC } : subject;
 }
 
-/** A volume without a source is an empty folder. */
+/** A volume without a source is an `emptyDir`. */
 export function volumeDefaults(volume: JsonObject): JsonObject {
   const hasSource = Object.entries(volume).some(
     ([field, value]) => field !== "name" && isJsonObject(value),
@@ -162,7 +162,7 @@ function storedVersionsOf(spec: JsonObject): JsonObject {
   return stored === undefined ? {} : { storedVersions: [textAt(stored, "name") ?? ""] };
 }
 
-/** Empty texts and lists are nothing. */
+/** Drops nulls, empty strings and empty lists. */
 function withoutEmpty(object: JsonObject): JsonObject {
   const rest = Object.entries(object).filter(
     ([, value]) => value !== "" && value !== null && !(isJsonList(value) && value.length === 0),
@@ -170,7 +170,7 @@ function withoutEmpty(object: JsonObject): JsonObject {
   return Object.fromEntries(rest);
 }
 
-/** A webhook that says nothing is none. */
+/** Drops an empty conversion webhook. */
 export function customConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
   const isSaid =
     objectAt(webhook, "clientConfig") !== undefined ||
@@ -185,10 +185,10 @@ function withTemplateLabels(object: JsonObject): JsonObject {
   return labels === undefined || hasOwn ? object : { ...object, metadata: { ...metadata, labels } };
 }
 
-/** Seconds for which a client stays with its pod: three hours. */
+/** The default timeout of ClientIP session affinity: three hours. */
 const AFFINITY_SECONDS = 10_800;
 
-/** Fields of a Service that exist only for some of its types. */
+/** Defaults that depend on the Service's type. */
 export function serviceDefaults(service: JsonObject): JsonObject {
   const { sessionAffinityConfig, ...spec } = objectAt(service, "spec") ?? {};
   const type = textAt(spec, "type") ?? "ClusterIP";
@@ -204,7 +204,7 @@ export function serviceDefaults(service: JsonObject): JsonObject {
   };
 }
 
-/** A port leads to the port of the same number. */
+/** `targetPort` defaults to `port`. */
 export function servicePortDefaults(port: JsonObject): JsonObject {
   const target = port["targetPort"] ?? 0;
   return target === 0 || target === "" ? { ...port, targetPort: port["port"] ?? 0 } : port;
@@ -237,12 +237,12 @@ const UP_POLICIES: readonly JsonObject[] = [
   ...DOWN_POLICIES,
 ];
 
-/** Without metrics an autoscaler looks at the processor. */
+/** Without metrics, an autoscaler targets CPU utilization. */
 export function autoscalerSpecDefaults(spec: JsonObject): JsonObject {
   return listAt(spec, "metrics").length > 0 ? spec : { ...spec, metrics: [CPU_METRIC] };
 }
 
-/** How fast an autoscaler goes up and down, where only a part of it is said. */
+/** Completes a partial `behavior`. */
 export function autoscalerBehaviorDefaults(behavior: JsonObject): JsonObject {
   const up = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
   return {
@@ -259,7 +259,10 @@ function scalingRules(rules: JsonObject, policies: readonly JsonObject[]): JsonO
   };
 }
 
-/** Limits of containers: the default is the maximum, what is requested by default is the default limit or the minimum. */
+/**
+ * For containers, `default` falls back to `max`, and `defaultRequest` to `min` or else the default
+ * limit.
+ */
 export function limitRangeItemDefaults(item: JsonObject): JsonObject {
   if (item["type"] !== "Container") return item;
   const limits = { ...objectAt(item, "max"), ...objectAt(item, "default") };

@@ -9,7 +9,7 @@ import {
 } from "../../../core/object/json.ts";
 import { quantityNanos, quantityText } from "../model/quantity.ts";
 
-/** A container that says no pull policy gets one by its tag. */
+/** The pull policy defaults by image tag. */
 export function containerDefaults(container: JsonObject): JsonObject {
   const image = container["image"];
   return {
@@ -18,7 +18,7 @@ export function containerDefaults(container: JsonObject): JsonObject {
   };
 }
 
-/** The old name of the service account field has always the value of the new one. */
+/** Keeps the deprecated `serviceAccount` equal to `serviceAccountName`. */
 export function podSpecDefaults(spec: JsonObject): JsonObject {
   const account = spec["serviceAccountName"] ?? spec["serviceAccount"];
   return account === undefined
@@ -26,7 +26,7 @@ export function podSpecDefaults(spec: JsonObject): JsonObject {
     : { ...spec, serviceAccountName: account, serviceAccount: account };
 }
 
-/** What only a pod gets, and not the template of one. */
+/** Defaults that apply to pods but not to pod templates. */
 export function podDefaults(pod: JsonObject): JsonObject {
   const spec = objectAt(pod, "spec") ?? {};
   const filled = {
@@ -38,7 +38,7 @@ export function podDefaults(pod: JsonObject): JsonObject {
   return { ...pod, spec: { ...filled, ...podRequests(filled) } };
 }
 
-/** The first address has a field of its own, and the field wins. */
+/** Keeps `podIP` and `podIPs` consistent. `podIP` wins. */
 export function podStatusDefaults(status: JsonObject): JsonObject {
   const addresses = listAt(status, "podIPs");
   const first = textAt(addresses, 0, "ip") ?? "";
@@ -57,7 +57,7 @@ function podContainer(container: JsonObject, spec: JsonObject): JsonObject {
   return { ...requested, ...mapped(container, "ports", hostPort) };
 }
 
-/** What is limited and not requested is requested as limited. */
+/** A missing request defaults to the limit. */
 function requestsOf(container: JsonObject): JsonObject {
   const resources = objectAt(container, "resources");
   const limits = objectAt(resources, "limits");
@@ -67,7 +67,7 @@ function requestsOf(container: JsonObject): JsonObject {
   };
 }
 
-/** In the host's network a port is the host's. */
+/** With `hostNetwork`, `hostPort` defaults to `containerPort`. */
 function hostPort(port: JsonObject): JsonObject {
   const number = port["containerPort"] ?? 0;
   const host = port["hostPort"] ?? 0;
@@ -93,8 +93,8 @@ const IMAGE = new RegExp(
 );
 
 /**
- * Images that may change under their name are always pulled again: those without a tag, and `latest`. What is no image's name
- * is not judged.
+ * `Always` for an untagged image or `latest`. An invalid image name gets `IfNotPresent`.
+ *
  * @see https://kubernetes.io/docs/concepts/containers/images/#imagepullpolicy-defaulting
  */
 function defaultPullPolicy(image: string): "Always" | "IfNotPresent" {
@@ -104,12 +104,14 @@ function defaultPullPolicy(image: string): "Always" | "IfNotPresent" {
   return isUntagged || parts["tag"] === "latest" ? "Always" : "IfNotPresent";
 }
 
-/** Resources that can be asked for by the pod as a whole. */
+/** The resources that can be set at pod level. */
 const OF_PODS = /^(?:cpu|memory|hugepages-.+)$/;
 
 /**
- * What a pod as a whole requests when it says limits only: what its containers request together, else the limit.
- * @see https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#pod-level-resource-specification
+ * A missing pod-level request defaults to the containers' total request, or else to the limit.
+ *
+ * @see
+ * https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#pod-level-resource-specification
  */
 function podRequests(spec: JsonObject): JsonObject {
   const resources = objectAt(spec, "resources");
@@ -123,7 +125,7 @@ function podRequests(spec: JsonObject): JsonObject {
   return { resources: { ...resources, requests } };
 }
 
-/** Containers run together, those of the start one by one before them. */
+/** The sum over the containers, or the largest init container's request if that is higher. */
 function requestOfContainers(spec: JsonObject, name: string): string | undefined {
   const together = containerRequests(spec, { containers: "containers", name });
   const before = containerRequests(spec, { containers: "initContainers", name });

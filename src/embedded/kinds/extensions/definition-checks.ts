@@ -52,7 +52,7 @@ export function definitionFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Only looked at once: the names of a group and a plural that are there do not change. */
+/** Runs only on create, because the group and plural are immutable. */
 export function definitionNameFaults(object: JsonObject): readonly Fault[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
@@ -118,7 +118,7 @@ function storageFaults(versions: readonly JsonObject[]): readonly Fault[] {
   ];
 }
 
-/** The server names the first version once more, by an older field. */
+/** The real server reports the first version's name again under the legacy `spec.version`. */
 function versionNameFaults(first: JsonObject | undefined): readonly Fault[] {
   const name = textAt(first, "name") ?? "";
   return name === "" ? [] : oldLabelName(name).map((each) => invalid("spec.version", name, each));
@@ -147,7 +147,7 @@ function mixedNameFaults(name: string, at: string): readonly Fault[] {
   );
 }
 
-/** What all versions have in common is looked at once, and named by an older field. */
+/** A part that is equal in all versions is validated once, and reported under its legacy field. */
 function sharedFaults(versions: readonly JsonObject[]): readonly Fault[] {
   return [
     ...partFaults(versions, "schema", schemaPartFaults),
@@ -196,7 +196,10 @@ function storedFaults(object: JsonObject, versions: readonly JsonObject[]): read
   return [invalid(field, stored, `must have the storage version ${name}`)];
 }
 
-/** The server shows its own form of a version, without what all versions have in common. */
+/**
+ * The real server's message shows its internal Go struct, without the parts that all versions
+ * share.
+ */
 function goVersion(version: JsonObject): JsonObject {
   return {
     Name: version["name"] ?? "",
@@ -211,10 +214,9 @@ function goVersion(version: JsonObject): JsonObject {
   };
 }
 
-/** Of a CRD whose objects are served, and who they are. */
+/** The fields that are immutable once a CRD is established. */
 const FIXED = ["group", "names.plural", "scope", "names.kind"];
 
-/** A CRD whose names are taken keeps them. */
 export function definitionUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   if (!isEstablished(live)) return [];
   return FIXED.flatMap((path) => {

@@ -32,10 +32,13 @@ const COLUMN_FORMATS = [
 
 const SELECTABLE_TYPES = ["string", "boolean", "integer"];
 
-/** Names of fields, each with an index at most. */
+/** Dotted field names, with optional indices. */
 const SIMPLE_PATH = /^(?:\.[^.[\]]+(?:\[[^\]]*\])*)+$/;
 
-/** Where the number of replicas is found. @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#scale-subresource */
+/**
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#scale-subresource
+ */
 export function scaleFaults(scale: JsonObject | undefined, at: string): readonly Fault[] {
   if (scale === undefined) return [];
   const selector = textAt(scale, "labelSelectorPath") ?? "";
@@ -46,14 +49,14 @@ export function scaleFaults(scale: JsonObject | undefined, at: string): readonly
   ];
 }
 
-/** The columns of one version. */
+/** Validates `additionalPrinterColumns`. */
 export function columnFaults(columns: Json, at: string): readonly Fault[] {
   return listAt(columns)
     .filter(isJsonObject)
     .flatMap((column, index) => columnFault(column, `${at}[${index}]`));
 }
 
-/** Fields by which objects of a version can be selected. */
+/** Validates `selectableFields`. */
 export function selectableFaults(version: JsonObject, at: string): readonly Fault[] {
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const seen = new Set<string>();
@@ -67,7 +70,7 @@ export function selectableFaults(version: JsonObject, at: string): readonly Faul
   });
 }
 
-/** How objects come from one version to another. Webhooks are never called. */
+/** Validates the conversion settings. Conversion webhooks are never called. */
 export function conversionFaults(conversion: JsonObject, at: string): readonly Fault[] {
   const strategy = textAt(conversion, "strategy") ?? "";
   const webhook = objectAt(conversion, "webhook");

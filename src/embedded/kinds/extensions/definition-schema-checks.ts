@@ -29,7 +29,10 @@ const UNSUPPORTED = [
   "example",
 ];
 
-/** Keywords that say what a value is, and so stand outside of `allOf` and its like, with how the server says it. */
+/**
+ * The keywords that a structural schema forbids inside `allOf`, `anyOf`, `oneOf` and `not`, with
+ * their error messages.
+ */
 const OUTSIDE: readonly (readonly [string, string])[] = [
   ["additionalProperties", "must be undefined to be structural"],
   ["type", "must be empty to be structural"],
@@ -45,12 +48,14 @@ const OUTSIDE: readonly (readonly [string, string])[] = [
   ["x-kubernetes-map-type", "must be undefined to be structural"],
 ];
 
-/** What a schema stands for in its parent, as the server names it when the type is missing. */
+/** A schema's position, as the error for a missing type describes it. */
 type Role = "at the root" | "for specified object fields" | "for specified array items";
 
 /**
- * What keeps a schema from being structural, and what else a CRD's schema cannot have.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
+ * Validates that a CRD's schema is structural and uses only supported keywords.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 export function definitionSchemaFaults(schema: JsonObject, at: string): readonly Fault[] {
   return [...schemaFaults(schema, at, "at the root"), ...rootFaults(schema, at)];
@@ -91,7 +96,7 @@ function rootFaults(schema: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** Fields that every object has, have their own types. */
+/** `apiVersion`, `kind` and `metadata` have fixed types. */
 function ownTypeFaults(
   properties: JsonObject,
   at: string,
@@ -180,7 +185,9 @@ function extensionFaults(schema: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** Parentheses that nobody closes are bad in any language; what else Go knows and JavaScript does not is let through. */
+/**
+ * Reports only an unclosed parenthesis. Other patterns that JavaScript rejects may be valid in Go.
+ */
 function patternFaults(schema: JsonObject, at: string): readonly Fault[] {
   const pattern = textAt(schema, "pattern") ?? "";
   const isOpen =
@@ -219,7 +226,7 @@ function innerFaults(schema: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** `allOf` and its like say more about values, not what they are. */
+/** `allOf`, `anyOf`, `oneOf` and `not` may constrain values, but not define their structure. */
 function junctorsFaults(schema: JsonObject, at: string): readonly Fault[] {
   const isIntOrText = schema["x-kubernetes-int-or-string"] === true;
   return [
@@ -247,7 +254,7 @@ function junctorFaults(schema: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** Rules in CEL are kept and not evaluated; only their presence is looked at. */
+/** CEL rules are stored but not evaluated. This checks only that they are not empty. */
 function ruleFaults(schema: JsonObject, at: string): readonly Fault[] {
   return listAt(schema, "x-kubernetes-validations").flatMap((each, index) =>
     (textAt(each, "rule") ?? "").trim() === ""

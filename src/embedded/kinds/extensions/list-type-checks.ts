@@ -17,7 +17,8 @@ const KEYS = "x-kubernetes-list-map-keys";
 const MAP = "x-kubernetes-map-type";
 
 /**
- * How lists and maps of a CRD's schema are merged.
+ * Validates the list and map types of a CRD's schema.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
 export function listTypeFaults(schema: JsonObject, at: string): readonly Fault[] {
@@ -54,7 +55,7 @@ function listFaults(schema: JsonObject, at: string, listType: string): readonly 
   }
 }
 
-/** Items of a set are compared as a whole. */
+/** The items of a set must be atomic. */
 function setFaults(items: JsonObject | undefined, at: string): readonly Fault[] {
   if (items === undefined) return [];
   const type = textAt(items, "type") ?? "";
@@ -70,7 +71,7 @@ function setFaults(items: JsonObject | undefined, at: string): readonly Fault[] 
   ];
 }
 
-/** Items of a map are found by their keys, which each of them has. */
+/** The keys of a map list must be scalar properties that are required or have a default. */
 function mapFaults(schema: JsonObject, at: string): readonly Fault[] {
   const keys = listAt(schema, KEYS).map((each) => (typeof each === "string" ? each : ""));
   const items = objectAt(schema, "items");

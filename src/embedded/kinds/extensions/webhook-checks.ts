@@ -18,12 +18,12 @@ const SEGMENTS_MIN = 3;
 
 const TIMEOUT_MAX = 30;
 
-/** Of both kinds of webhook configurations. The webhooks themselves are never called. */
+/** Validates both kinds of webhook configuration. The webhooks are never called. */
 export function webhooksFaults(object: JsonObject): readonly Fault[] {
   return itemFaults(object, "webhooks", webhookFaults);
 }
 
-/** How a webhook is reached, also that of a CRD's conversion. */
+/** Validates the `clientConfig` of an admission or conversion webhook. */
 export function clientFaults(client: JsonObject, at: string): readonly Fault[] {
   const url = textAt(client, "url");
   const service = objectAt(client, "service");

@@ -42,7 +42,7 @@ export function isOf(place: Collection, collection: Collection): boolean {
   return place.plural === collection.plural && place.group === collection.group;
 }
 
-/** Where an object of this collection is kept. */
+/** An object's key in the store. */
 export function placeIn(collection: Collection, object: JsonObject): Place {
   const { namespace, name } = idOf(object);
   return { ...collection, namespace, name };

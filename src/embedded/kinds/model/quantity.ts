@@ -1,6 +1,9 @@
 import { nanosOf, parseQuantity, readQuantity } from "../../schema/scalars/quantity.ts";
 
-/** A quantity such as `500m` or `2Gi` in units of 10⁻⁹, rounded away from zero, to compare and to add; 0 for another text. */
+/**
+ * Parses a quantity such as `500m` or `2Gi` into units of 10⁻⁹, rounded away from zero. Returns 0
+ * if it is invalid.
+ */
 export function quantityNanos(text: string): bigint {
   const read = readQuantity(text);
   if (read.kind === "wrong") return 0n;
@@ -8,7 +11,9 @@ export function quantityNanos(text: string): bigint {
   return read.isNegative ? -size : size;
 }
 
-/** An amount as the server writes it, rounded up to whole units. Both in 10⁻⁹. */
+/**
+ * Formats a quantity canonically, rounded up to a multiple of `unit`. Both are in units of 10⁻⁹.
+ */
 export function quantityText(nanos: bigint, unit: bigint): string {
   const units = nanos > 0n ? (nanos + unit - 1n) / unit : nanos / unit;
   const parsed = parseQuantity(`${units * unit}n`);

@@ -4,7 +4,7 @@ import type { Schema } from "../../schema/schema.ts";
 import type { ObjectStore } from "../../store/object-store.ts";
 import type { Column } from "../../tables/cells/column.ts";
 
-/** What deciding about a write may look at besides the object. */
+/** The cluster state, clock and randomness that request handlers use. */
 export interface World {
   readonly store: ObjectStore;
   readonly catalogue: Catalogue;
@@ -16,28 +16,34 @@ export interface World {
 }
 
 /**
- * What is particular about one kind on its way to the store. All functions are pure but for what they read of the `World`;
- * objects are in the version of the resource. Order of a create: `setDefaults` → managedFields → `prepareCreate` → `validate`.
- * Of an update: `setDefaults` → managedFields → `prepareUpdate` → `validate` and `validateUpdate`.
+ * How one kind is defaulted, prepared and validated, like a REST strategy in kube-apiserver. The
+ * functions are pure, apart from reading the `ClusterContext`. Objects are in the resource's
+ * version.
+ *
+ * Create: `setDefaults` → managedFields → `prepareCreate` → `validate`.
+ * Update: `setDefaults` → managedFields → `prepareUpdate` → `validate` and `validateUpdate`.
  */
 export interface Strategy {
-  /** Fills in what the server fills in for fields that are left out. Idempotent. */
+  /** Fills in omitted fields. Idempotent. */
   readonly setDefaults: (object: JsonObject) => JsonObject;
-  /** Admission and allocation: what a new object gets that nobody owns (service account, clusterIP, finalizers). */
+  /**
+   * Admission and allocation, such as a service account, clusterIP or finalizers. No field manager
+   * owns these.
+   */
   readonly prepareCreate: (object: JsonObject, world: World) => JsonObject;
-  /** Keeps what was allocated. Neither `status` nor `generation` is its business. */
+  /** Preserves allocated values. It does not handle `status` or `generation`. */
   readonly prepareUpdate: (next: JsonObject, live: JsonObject, world: World) => JsonObject;
-  /** @returns all faults, in the order of the real server. */
+  /** @returns all errors, in the real server's order. */
   readonly validate: (object: JsonObject, world: World) => readonly Fault[];
-  /** What is only checked of a new object, before the rest. */
+  /** Runs only on create, before `validate`. */
   readonly validateCreate?: (object: JsonObject) => readonly Fault[];
-  /** What is allowed but better left. @param live - `undefined` for a create. */
+  /** Returns the warnings for an accepted write. `live` is `undefined` for a create. */
   readonly warn?: (next: JsonObject, live: JsonObject | undefined) => readonly string[];
-  /** Only what depends on both, such as immutable fields. */
+  /** Checks what depends on both objects, such as immutable fields. */
   readonly validateUpdate: (next: JsonObject, live: JsonObject) => readonly Fault[];
   /**
-   * How `metadata.generation` behaves: `none` for kinds without, `spec` when it counts changes of everything but metadata and
-   * status, `spec-and-annotations` as `Deployment` and others do it.
+   * What increments `metadata.generation`. `spec` means any change outside metadata and status.
+   * Kinds with `none` have no generation.
    */
   readonly generation: "none" | "spec" | "spec-and-annotations";
 }
@@ -63,11 +69,11 @@ export interface Subresource {
 export interface ScalePaths {
   readonly specReplicas: readonly string[];
   readonly statusReplicas: readonly string[];
-  /** Of the selector as text or as an object; empty when there is none. */
+  /** The path of the selector, which is a string or an object. Empty if there is none. */
   readonly selector: readonly string[];
 }
 
-/** What discovery says about one kind. */
+/** One kind's entry in discovery. */
 export interface ResourceRow {
   /** Empty for the core group. */
   readonly group: string;
@@ -86,24 +92,24 @@ export interface ResourceRow {
 export interface Resource extends ResourceRow {
   readonly listKind: string;
   readonly scale: ScalePaths | undefined;
-  /** Of the whole object. */
+  /** The schema of the whole object. */
   readonly schema: Schema;
   /** Comes from a CRD: no strategic merge patch, unknown fields pruned by its schema. */
   readonly isCustom: boolean;
-  /** All versions that its CRD names, served or not: managedFields may speak of any of them. */
+  /** All versions in its CRD, served or not, because managedFields may refer to any of them. */
   readonly versions?: readonly string[];
   /** JSON paths of a CRD's `selectableFields`, such as `.spec.color`; left out for built-in kinds. */
   readonly selectableFields?: readonly string[];
-  /** All that `kubectl get` shows, in order: the name and the age are among them. */
+  /** The columns of `kubectl get`, in order, including name and age. */
   readonly columns: readonly Column[];
   readonly strategy: Strategy;
-  /** The warning that each request about it gets; left out for a version that is not deprecated. */
+  /** The warning for each request, if the version is deprecated. */
   readonly deprecation?: string;
-  /** Objects that are only asked and never stored (`SelfSubjectAccessReview`): the answer to a create. */
+  /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
   readonly answer?: (object: JsonObject, world: World) => JsonObject;
 }
 
-/** Which kinds are served just now: the built-in ones and those of established CRDs. */
+/** The kinds that are currently served: built-in ones, and those of established CRDs. */
 export interface Catalogue {
   /** In the order of discovery: groups by priority, versions newest first. */
   resources(): readonly Resource[];
@@ -111,7 +117,7 @@ export interface Catalogue {
   ofKind(of: { group: string; version: string; kind: string }): Resource | undefined;
 }
 
-/** A strategy that says only what is particular; the rest does nothing. */
+/** Fills in no-ops for the parts that are not given. */
 export function makeStrategy(parts: Partial<Strategy>): Strategy {
   return {
     setDefaults: (object) => object,
@@ -124,7 +130,7 @@ export function makeStrategy(parts: Partial<Strategy>): Strategy {
   };
 }
 
-/** The kind that an object or a reference names; empty where it names none. */
+/** The apiVersion and kind of an object or reference, with empty strings for missing ones. */
 export function typeMetaOf(value: Json): { readonly apiVersion: string; readonly kind: string } {
   return { apiVersion: textAt(value, "apiVersion") ?? "", kind: textAt(value, "kind") ?? "" };
 }

@@ -1,7 +1,10 @@
 import { type Context, createContext, Script } from "node:vm";
 import { StatusError } from "../../base/status-error.ts";
 
-/** For all that may take long in one request. Requests are answered one after the other, so everybody waits for it. */
+/**
+ * The total for the expensive steps of one request. Requests run one at a time, so a slow one
+ * blocks all clients.
+ */
 const TIME_MS_MAX = 1_500;
 
 const RUN = new Script("run()");
@@ -11,11 +14,11 @@ interface Place {
 }
 
 let place: { readonly globals: Place; readonly context: Context } | undefined;
-/** What is left of the time that the parts of a request share. */
+/** The current request's remaining time. */
 let shared: { leftMs: number } | undefined;
 let isRunning = false;
 
-/** All that `compute` runs within time shares the time of one. */
+/** All `withTimeLimit` calls inside `compute` share one time limit. */
 export function sharingTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   const outer = shared;
   shared = { leftMs: timeMsMax };
@@ -27,10 +30,12 @@ export function sharingTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
 }
 
 /**
- * Runs what somebody else's schema or object can make as long as it likes: a pattern that JavaScript tries in exponentially many
- * ways, where Go reads the text once, defaults in each of very many items, the owners of very many fields. It is broken off
- * anywhere, so it may have no effects.
- * @throws {StatusError} 504 when it takes longer than `timeMsMax`, or than what others have left of a shared time; what `compute` throws.
+ * Runs work whose duration a user's schema or object controls, such as a pattern that backtracks in
+ * JavaScript but not in Go, or defaulting a huge list. It can be interrupted anywhere, so it must
+ * have no side effects.
+ *
+ * @throws {StatusError} 504 if it exceeds `timeMsMax` or the rest of a shared limit. Errors of
+ * `compute` pass through.
  */
 export function withinTime<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   if (isRunning) return compute();
@@ -65,7 +70,7 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
   return done.value;
 }
 
-/** Making a context takes longer than most computations. */
+/** The VM context is reused, because creating one costs more than most computations. */
 function openPlace(): NonNullable<typeof place> {
   if (place !== undefined) return place;
   const globals: Place = { run: doNothing };
@@ -74,7 +79,7 @@ function openPlace(): NonNullable<typeof place> {
 }
 
 function isTimeout(error: unknown): boolean {
-  // It is an error of the other context, so that it is no instance of our Error.
+  // The error comes from the other VM context, so `instanceof Error` is false.
   return (
     typeof error === "object" &&
     error !== null &&

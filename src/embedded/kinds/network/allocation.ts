@@ -24,19 +24,27 @@ import {
   serviceType,
 } from "./service-fields.ts";
 
-/** Gives a new Service its address and ports. What it asks for itself is judged by `serviceFaults`. */
+/**
+ * Allocates a new Service's cluster IP and node ports. Explicitly requested values are validated
+ * separately.
+ */
 export function allocateService(service: JsonObject, world: World): JsonObject {
   return withPorts(withAddress(withoutStatus(service), world), { world, isShared: true });
 }
 
-/** Keeps what a Service was given when an update leaves it out, and takes back what its type has no use for. */
+/**
+ * Keeps allocated values that an update omits, and releases those that the new type does not use.
+ */
 export function reallocateService(next: JsonObject, live: JsonObject, world: World): JsonObject {
   checkTwice(next);
   const kept = keepAllocated(withOneAddress(next, live), live);
   return withPorts(withAddress(released(kept, live), world), { world, isShared: false });
 }
 
-/** @throws {StatusError} 500 when two ports ask for the same one on the nodes: the server takes it for its own failure. */
+/**
+ * @throws {StatusError} 500 for a duplicate node port, which the real server reports as an internal
+ * error.
+ */
 function checkTwice(service: JsonObject): void {
   if (!hasNodePorts(service)) return;
   const seen = new Set<string>();
@@ -54,14 +62,14 @@ function withAddress(service: JsonObject, world: World): JsonObject {
   const spec = { ...objectAt(service, "spec"), ...familiesOf(service) };
   const asked = textAt(spec, "clusterIP");
   const all = listAt(spec, "clusterIPs");
-  // A list of addresses without the first one named is a fault, and nothing is to be added to it.
-  // Addresses of the other family are not given out at all.
+  // Allocate nothing if `clusterIPs` is set, so that validation sees it unchanged. IPv6 addresses
+  // are never allocated.
   if (all.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6") return { ...service, spec };
   const clusterIP = asked ?? freeAddress(world);
   return { ...service, spec: { ...spec, clusterIP, clusterIPs: [clusterIP] } };
 }
 
-/** One family of addresses; a headless Service without pods of its own could have any. */
+/** Defaults to single-stack IPv4. A headless Service without a selector defaults to dual-stack. */
 function familiesOf(service: JsonObject): JsonObject {
   const spec = objectAt(service, "spec") ?? {};
   const isOpen = isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
@@ -74,7 +82,10 @@ function familiesOf(service: JsonObject): JsonObject {
   };
 }
 
-/** @param isShared - Ports of the same number for two protocols share their port on the node, but only in a new Service. */
+/**
+ * @param isShared Whether equal port numbers with different protocols share a node port. True only
+ * on create.
+ */
 function withPorts(
   service: JsonObject,
   { world, isShared }: { readonly world: World; readonly isShared: boolean },
@@ -98,7 +109,7 @@ function withPorts(
   };
 }
 
-/** The address and the list of addresses say the same: who changes one changes both. */
+/** Keeps `clusterIP` and `clusterIPs` consistent when an update changes only one of them. */
 function withOneAddress(next: JsonObject, live: JsonObject): JsonObject {
   const { clusterIP, clusterIPs, ...spec } = objectAt(next, "spec") ?? {};
   const was = objectAt(live, "spec") ?? {};
@@ -128,7 +139,7 @@ function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
   const wanted = servicePorts(next);
   const asked = new Set(wanted.map((port) => port["nodePort"]));
   const ports = wanted.map((port) => {
-    // Whatever else of it changes, a port is known by its name.
+    // Ports are matched by name, whatever else changes.
     const old = was.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
     const nodePort = old?.["nodePort"];
     const isFree = nodePort !== undefined && !asked.has(nodePort);
@@ -140,7 +151,7 @@ function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
   return { ports, ...(isHealthKept ? definedOnly({ healthCheckNodePort: health }) : {}) };
 }
 
-/** A Service that changes its type loses what only the old type has, unless it asks for something else. */
+/** When the type changes, drops the unchanged fields that only the old type uses. */
 function released(next: JsonObject, live: JsonObject): JsonObject {
   if (serviceType(next) === serviceType(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
@@ -154,7 +165,7 @@ function released(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: { ...Object.fromEntries(rest), ...releasedPorts(next, live) } };
 }
 
-/** Fields that a Service has only while it is of a certain type. */
+/** Fields that exist only for certain Service types. */
 const TYPE_BOUND: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] = [
   [
     hasClusterAddress,
@@ -178,7 +189,9 @@ function releasedPorts(next: JsonObject, live: JsonObject): JsonObject {
   return ports.length === 0 ? {} : { ports };
 }
 
-/** Everything that is wrong with a Service. What it asks to be given is looked at before the rest, as the server does it. */
+/**
+ * Validates a Service. As on the real server, requested addresses and node ports are checked first.
+ */
 export function allocationFaults(service: JsonObject, world: World): readonly Fault[] {
   const spec = objectAt(service, "spec") ?? {};
   const addresses = clusterAddressFaults(spec);
@@ -221,12 +234,16 @@ function keyOf(service: JsonObject): string {
 
 const NETWORK = "10.0.0.";
 
-/** Addresses below are left to those who name one: the server gives them out last. */
+/** Lower addresses are reserved for explicit requests. The real server allocates them last. */
 const FIRST_ADDRESS = 17;
 
 const LAST_ADDRESS = 254;
 
-/** An address of 10.0.0.0/24 that no Service has. @throws {StatusError} 500 when there is none. */
+/**
+ * An unused address in 10.0.0.0/24.
+ *
+ * @throws {StatusError} 500 if the range is full.
+ */
 function freeAddress(world: World): string {
   const used = usedAddresses(world.store.list(SERVICES).items);
   const size = LAST_ADDRESS - FIRST_ADDRESS + 1;
@@ -241,7 +258,11 @@ function freeAddress(world: World): string {
   });
 }
 
-/** Why a Service cannot have an address, in the server's words. @param others - All other Services. */
+/**
+ * The real server's message if the address cannot be allocated.
+ *
+ * @param others All other Services.
+ */
 function addressFault(address: string, others: readonly JsonObject[]): string | undefined {
   if (!/^10\.0\.0\.\d{1,3}$/.test(address)) {
     return `failed to allocate IP ${address}: the provided network does not match the current range`;
@@ -264,10 +285,15 @@ const FIRST_PORT = 30_000;
 
 const LAST_PORT = 32_767;
 
-/** Ports at the start are left to those who name one: the server gives them out last. */
+/** The lowest ports are reserved for explicit requests. The real server allocates them last. */
 const NAMED_PORTS = 86;
 
-/** A port that no Service has on the nodes. @param taken - Others of the same Service. @throws {StatusError} 500 when there is none. */
+/**
+ * An unused node port.
+ *
+ * @param taken The ports already allocated to the same Service.
+ * @throws {StatusError} 500 if the range is full.
+ */
 function freeNodePort(world: World, taken: readonly number[]): number {
   const used = new Set([...usedNodePorts(world.store.list(SERVICES).items), ...taken]);
   const size = LAST_PORT - FIRST_PORT - NAMED_PORTS + 1;
@@ -282,7 +308,11 @@ function freeNodePort(world: World, taken: readonly number[]): number {
   });
 }
 
-/** Why a Service cannot have a port on the nodes, in the server's words. @param others - All other Services. */
+/**
+ * The real server's message if the node port cannot be allocated.
+ *
+ * @param others All other Services.
+ */
 function nodePortFault(port: number, others: readonly JsonObject[]): string | undefined {
   if (port < FIRST_PORT || port > LAST_PORT) {
     return `provided port is not in the valid range. The range of valid ports is ${FIRST_PORT}-${LAST_PORT}`;
@@ -301,7 +331,7 @@ function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
   );
 }
 
-/** Letters and digits of a random text that make a number large enough for any range here. */
+/** This many base-36 digits cover every range here. */
 const LENGTH = 6;
 
 /** A number from 0 up to, not including, `size`. */

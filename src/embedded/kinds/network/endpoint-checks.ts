@@ -40,7 +40,7 @@ export function endpointSliceFaults(object: JsonObject): readonly Fault[] {
   ];
 }
 
-/** The older form, with all endpoints in one object. */
+/** Validates the legacy Endpoints kind. */
 export function endpointsFaults(object: JsonObject): readonly Fault[] {
   return itemFaults(object, "subsets", (subset, path) => {
     const ready = listAt(subset, "addresses");

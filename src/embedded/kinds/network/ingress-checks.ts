@@ -20,7 +20,7 @@ import {
 
 const PATH_TYPES = ["Exact", "ImplementationSpecific", "Prefix"];
 
-/** Parts that a path has in no request. */
+/** Sequences that cannot occur in a normalized request path. */
 const NEVER_IN_PATHS = ["//", "/./", "/../", "%2f", "%2F"];
 
 const NEVER_AT_END = ["/..", "/."];

@@ -88,7 +88,7 @@ function blockFaults(block: JsonObject, at: string): readonly Fault[] {
   });
 }
 
-/** Whether a range of addresses such as `10.1.0.0/16` lies in a larger one. Both are well-formed. */
+/** Whether a CIDR range is a strict subset of another. Both must be valid. */
 export function isWithinRange(part: string, range: string): boolean {
   const [address = "", bits = "0"] = part.split("/");
   const [start = "", size = "0"] = range.split("/");

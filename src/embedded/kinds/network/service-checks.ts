@@ -33,7 +33,10 @@ const DISTRIBUTIONS = ["PreferClose", "PreferSameZone", "PreferSameNode"];
 
 const AFFINITY_SECONDS_MAX = 86_400;
 
-/** What is wrong with a Service but its addresses and ports on the nodes, in the order of the server. */
+/**
+ * Validates a Service in the real server's order, except for the allocation of addresses and node
+ * ports.
+ */
 export function serviceFaults(service: JsonObject): readonly Fault[] {
   const spec = objectAt(service, "spec") ?? {};
   const ports = listAt(spec, "ports");
@@ -56,7 +59,7 @@ export function serviceFaults(service: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Faults of the families of addresses that a Service asks for: the cluster has one. */
+/** Validates the requested IP families against this IPv4-only cluster. */
 export function familyFaults(service: JsonObject): readonly Fault[] {
   const spec = objectAt(service, "spec") ?? {};
   const policy = textAt(spec, "ipFamilyPolicy");
@@ -139,7 +142,7 @@ function applicationFaults(port: JsonObject, at: string): readonly Fault[] {
     : labelKeyFaults(protocol).map((each) => invalid(at, protocol, each));
 }
 
-/** A Service that is not reached from outside has no ports on the nodes. */
+/** Only NodePort and LoadBalancer Services may have node ports. */
 function nodePortFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
   const type = serviceType(service);
   if (type === "NodePort" || type === "LoadBalancer") return [];
@@ -150,7 +153,7 @@ function nodePortFaults(service: JsonObject, spec: JsonObject): readonly Fault[]
   );
 }
 
-/** The port of a fault is shown without its name and its target. */
+/** The real server's message shows its Go struct, without the port's name and target. */
 function goPort(port: JsonObject): JsonObject {
   return {
     Name: "",
@@ -179,7 +182,7 @@ function externalAddressFaults(spec: JsonObject): readonly Fault[] {
   });
 }
 
-/** Addresses that nobody outside can mean. */
+/** Rejects unspecified, loopback and link-local addresses. */
 export function specialAddressFaults(ip: string, at: string): readonly Fault[] {
   const ranges: readonly (readonly [RegExp, string])[] = [
     [/^(?:0\.0\.0\.0|::)$/, `may not be unspecified (${ip})`],
@@ -190,7 +193,7 @@ export function specialAddressFaults(ip: string, at: string): readonly Fault[] {
   return ranges.filter(([range]) => range.test(ip)).map(([, text]) => invalid(at, ip, text));
 }
 
-/** Fields that only one type has. */
+/** Validates the fields that only a LoadBalancer may have. */
 function typeBoundFaults(service: JsonObject, spec: JsonObject): readonly Fault[] {
   const ranges = listAt(spec, "loadBalancerSourceRanges");
   const field = "spec.LoadBalancerSourceRanges";
@@ -257,7 +260,6 @@ function clusterAddressFault(
   return isOther ? [invalid(at, ip, expected)] : [];
 }
 
-/** Faults of the addresses that a Service asks for. */
 export function clusterAddressFaults(spec: JsonObject): readonly Fault[] {
   const addresses: readonly Json[] = listAt(spec, "clusterIPs");
   const only = textAt(spec, "clusterIP") ?? "";
@@ -276,7 +278,7 @@ export function clusterAddressFaults(spec: JsonObject): readonly Fault[] {
   );
 }
 
-/** A Service keeps its address while it has one. */
+/** A cluster IP is immutable while the Service's type has one. */
 export function serviceUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   if (!hasClusterAddress(next) || !hasClusterAddress(live)) return [];
   const before = textAt(live, "spec", "clusterIP") ?? "";

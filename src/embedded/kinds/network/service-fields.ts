@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../core/object/json.ts";
 
-/** Types of Services that have an address inside of the cluster. */
+/** The Service types that have a cluster IP. */
 export const WITH_ADDRESS = new Set(["ClusterIP", "NodePort", "LoadBalancer"]);
 
 export function serviceType(service: JsonObject): string {
@@ -21,13 +21,13 @@ export function isHeadless(service: JsonObject): boolean {
   return textAt(service, "spec", "clusterIP") === "None";
 }
 
-/** Whether a Service of this type has ports on every node, if it asks for them. */
+/** Whether the Service's type allows node ports. */
 export function mayHaveNodePorts(service: JsonObject): boolean {
   const type = serviceType(service);
   return type === "NodePort" || type === "LoadBalancer";
 }
 
-/** Whether the ports of a Service are given one on every node. */
+/** Whether node ports are allocated automatically. */
 export function hasNodePorts(service: JsonObject): boolean {
   const type = serviceType(service);
   if (type === "NodePort") return true;
@@ -35,7 +35,7 @@ export function hasNodePorts(service: JsonObject): boolean {
   return type === "LoadBalancer" && isAllocated;
 }
 
-/** Whether a balancer asks each node for its health, on a port of its own. */
+/** Whether the Service needs a `healthCheckNodePort`. */
 export function hasHealthPort(service: JsonObject): boolean {
   const policy = textAt(service, "spec", "externalTrafficPolicy");
   return serviceType(service) === "LoadBalancer" && policy === "Local";

@@ -25,18 +25,18 @@ const PULL_POLICIES = ["Always", "IfNotPresent", "Never"];
 
 const MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
 
-/** Parts of a container that runs on, which one that ends cannot have. */
+/** Fields that an init container may have only if it is a sidecar. */
 const OF_LONG_RUNNING = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
 
 const SIDECARS_ONLY = "may not be set for init containers without restartPolicy=Always";
 
-/** What containers of a pod share. */
+/** Pod-level values that container validation needs. */
 interface Shared {
   readonly volumes: ReadonlySet<string>;
   readonly graceSeconds: number;
 }
 
-/** Faults of the containers and the init containers of a pod. @param spec - Of the pod. */
+/** Validates the containers and init containers of a pod spec. */
 export function containersFaults(
   spec: JsonObject,
   at: string,
@@ -103,7 +103,6 @@ function endingFaults(container: JsonObject, at: string): readonly Fault[] {
   );
 }
 
-/** Faults of the ports of one container. */
 function containerPortFaults(container: JsonObject, at: string): readonly Fault[] {
   const names = new Set<string>();
   return itemFaults(container, `${at}.ports`, (port, path) => {
@@ -124,7 +123,7 @@ function containerPortFaults(container: JsonObject, at: string): readonly Fault[
   });
 }
 
-/** Ports of the host that two containers of a pod want. */
+/** Reports host ports that a pod uses twice. */
 function hostPortConflicts(containers: readonly JsonObject[], at: string): readonly Fault[] {
   const taken = new Set<string>();
   return containers.flatMap((container, index) =>
@@ -146,7 +145,11 @@ function hostPortFaults(port: JsonObject, at: string): readonly Fault[] {
 
 const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
 
-/** Faults of where a container finds its volumes. @param volumes - Names of the volumes of the pod. */
+/**
+ * Validates volume mounts and devices.
+ *
+ * @param volumes The names of the pod's volumes.
+ */
 function mountFaults(
   container: JsonObject,
   at: string,

@@ -31,7 +31,7 @@ const ONE_OF =
 
 const MORE_THAN_ONE = "may not have more than one field specified at a time";
 
-/** Faults of the environment of one container: single variables, and whole ConfigMaps and Secrets. */
+/** Validates a container's `env` and `envFrom`. */
 export function environmentFaults(container: JsonObject, at: string): readonly Fault[] {
   return [
     ...itemFaults(container, `${at}.env`, variableFaults),
@@ -94,7 +94,7 @@ function sourceFaults(source: JsonObject, at: string, list: string): readonly Fa
   ];
 }
 
-/** Fields of a pod that have a name at all. */
+/** All pod fields that the server recognizes in a `fieldRef`. */
 const KNOWN_FIELDS = new Set([
   "metadata.annotations",
   "metadata.labels",
@@ -125,7 +125,11 @@ const RESOURCES = [
   "requests.memory",
 ];
 
-/** Faults of a reference to a field of the pod. @param supported - The fields that can stand here, in order. */
+/**
+ * Validates a `fieldRef`.
+ *
+ * @param supported The fields that are allowed here, in the error message's order.
+ */
 export function fieldReferenceFaults(
   reference: JsonObject,
   at: string,
@@ -146,7 +150,7 @@ export function fieldReferenceFaults(
   return supported.includes(path) ? [] : [notSupported(`${at}.fieldPath`, path, supported)];
 }
 
-/** Faults of a reference to what a container is given of a resource. */
+/** Validates a `resourceFieldRef`. */
 export function resourceReferenceFaults(
   reference: JsonObject,
   at: string,

@@ -36,8 +36,8 @@ const HOOK_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
 ];
 
 /**
- * Faults of the probes of one container.
- * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-liveness-readiness-startup-probes/
+ * @see
+ * https://kubernetes.io/docs/tasks/configure-pod-container/configure-liveness-readiness-startup-probes/
  */
 export function probesFaults(container: JsonObject, at: string): readonly Fault[] {
   return [
@@ -52,7 +52,11 @@ export function probesFaults(container: JsonObject, at: string): readonly Fault[
   ];
 }
 
-/** Faults of what is run when a container starts and stops. @param graceSeconds - That the pod has to stop. */
+/**
+ * Validates `postStart` and `preStop`.
+ *
+ * @param graceSeconds The pod's termination grace period.
+ */
 export function lifecycleFaults(
   container: JsonObject,
   at: string,

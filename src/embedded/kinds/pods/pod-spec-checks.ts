@@ -30,7 +30,11 @@ const SECONDS_MAX = 2_147_483_647;
 
 const NAMESERVERS_MAX = 3;
 
-/** Faults of what a pod is to be, in the order of the server. @param at - Such as `spec.template.spec`. */
+/**
+ * Validates a pod spec, in the real server's order.
+ *
+ * @param at Its field path, such as `spec.template.spec`.
+ */
 export function podSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
   return [
     ...volumeFaults(spec, at),
@@ -133,7 +137,11 @@ function aliasFaults(alias: JsonObject, at: string): readonly Fault[] {
 
 const NO_MATCH = "`selector` does not match template `labels`";
 
-/** Faults of a template of pods. @param at - Such as `spec.template`. */
+/**
+ * Validates a pod template.
+ *
+ * @param at Its field path, such as `spec.template`.
+ */
 export function templateFaults(template: JsonObject, at: string): readonly Fault[] {
   const spec = objectAt(template, "spec") ?? {};
   const { ephemeralContainers: _, ...allowed } = spec;
@@ -151,7 +159,7 @@ export function templateFaults(template: JsonObject, at: string): readonly Fault
   ];
 }
 
-/** Faults of the labels and annotations that pods get from a template. */
+/** Validates a pod template's labels and annotations. */
 export function templateMetadataFaults(template: JsonObject, at: string): readonly Fault[] {
   const annotations = Object.keys(objectAt(template, "metadata", "annotations") ?? {});
   return [
@@ -162,7 +170,7 @@ export function templateMetadataFaults(template: JsonObject, at: string): readon
   ];
 }
 
-/** A selector must choose the pods that are made by the template. @param selector - `undefined` chooses nothing. */
+/** The selector must match the template's labels. An `undefined` selector matches nothing. */
 export function mismatchFaults(
   selector: JsonObject | undefined,
   template: JsonObject,
@@ -173,7 +181,11 @@ export function mismatchFaults(
   return [invalidOrAbsent(`${at}.metadata.labels`, labels, NO_MATCH)];
 }
 
-/** Pods that run on, as all but those of jobs do. @param kind - As the server names it in its message. */
+/**
+ * Workloads other than Jobs must restart their pods, and cannot have a deadline.
+ *
+ * @param kind The kind's name in the error message.
+ */
 export function enduringFaults(template: JsonObject, at: string, kind: string): readonly Fault[] {
   const policy = textAt(template, "spec", "restartPolicy") ?? "";
   const isLimited = objectAt(template, "spec")?.["activeDeadlineSeconds"] !== undefined;

@@ -14,7 +14,7 @@ import { requiredFaults } from "../syntax/field-checks.ts";
 const ALLOWED =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 
-/** Of an update of a pod: next to nothing of it may change. */
+/** Validates a pod update. Almost all of the spec is immutable. */
 export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   const spec = objectAt(next, "spec") ?? {};
   const was = objectAt(live, "spec") ?? {};
@@ -27,7 +27,7 @@ export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fa
   }
   const images = [...imageFaults(spec, "containers"), ...imageFaults(spec, "initContainers")];
   const deadline = deadlineFaults(spec, was);
-  // What goes on for longer is looked at no further.
+  // The real server stops validating after an increased deadline.
   if (deadline.some((fault) => fault.value !== undefined)) return [...images, ...deadline];
   const faults = [...images, ...deadline, ...tolerationFaults(spec, was), ...gateFaults(spec, was)];
   const isGated = listAt(was, "schedulingGates").length > 0;
@@ -35,14 +35,17 @@ export function podUpdateFaults(next: JsonObject, live: JsonObject): readonly Fa
   return isSame ? faults : [...faults, forbidden("spec", ALLOWED)];
 }
 
-/** An image that is missing is named once more than for a new pod. */
+/** An update reports a missing image once more than a create does. */
 function imageFaults(spec: JsonObject, list: string): readonly Fault[] {
   return listAt(spec, list).flatMap((container, index) =>
     requiredFaults(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
   );
 }
 
-/** A pod that is not placed yet may still be told where to go. */
+/**
+ * The immutable part of the spec. A pod with scheduling gates may still change its node selector
+ * and affinity.
+ */
 function fixedPart(spec: JsonObject, isGated: boolean): JsonObject {
   const {
     activeDeadlineSeconds: _deadline,
@@ -76,7 +79,7 @@ function deadlineFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
     : [];
 }
 
-/** Gates are only opened. */
+/** Scheduling gates can only be removed. */
 function gateFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
   const closed = new Set(listAt(was, "schedulingGates").map((gate) => textAt(gate, "name")));
   return listAt(spec, "schedulingGates").flatMap((gate, index) => {
@@ -86,7 +89,7 @@ function gateFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
   });
 }
 
-/** Tolerations stay, but for how long they last; more may come. */
+/** Tolerations can be added. An existing one may change only its `tolerationSeconds`. */
 function tolerationFaults(spec: JsonObject, was: JsonObject): readonly Fault[] {
   const kept = listAt(spec, "tolerations").map(untimed);
   const isKept = listAt(was, "tolerations")

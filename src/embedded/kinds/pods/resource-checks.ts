@@ -8,7 +8,7 @@ const UNIT = 1_000_000_000n;
 
 const OF_CONTAINERS = new Set(["cpu", "memory", "ephemeral-storage"]);
 
-/** Names of resources without a domain that mean something somewhere. */
+/** The standard resource names that have no domain. */
 const STANDARD = new Set([
   ...OF_CONTAINERS,
   "storage",
@@ -35,7 +35,8 @@ const RESIZED = ["cpu", "memory"];
 const RESIZE_POLICIES = ["NotRequired", "RestartContainer"];
 
 /**
- * Faults of what a container requests and is limited to.
+ * Validates requests and limits.
+ *
  * @see https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
  */
 export function resourceFaults(resources: JsonObject, at: string): readonly Fault[] {
@@ -51,7 +52,7 @@ export function resourceFaults(resources: JsonObject, at: string): readonly Faul
   ];
 }
 
-/** Faults of what happens to a container whose resources are changed. */
+/** Validates `resizePolicy`. */
 export function resizeFaults(container: JsonObject, at: string): readonly Fault[] {
   const path = `${at}.resizePolicy`;
   return itemFaults(container, path, (policy) => {
@@ -130,7 +131,7 @@ function isHugePage(name: string): boolean {
   return name.startsWith("hugepages-");
 }
 
-/** A resource of somebody else, of which nobody gets more than asked for. */
+/** An extended resource is outside `kubernetes.io`, and cannot be overcommitted. */
 function isExtended(name: string): boolean {
   return name.includes("/") && !name.includes("kubernetes.io/");
 }

@@ -11,7 +11,7 @@ const SYSCTL_TEXT =
 
 const SECCOMP_TYPES = ["Localhost", "RuntimeDefault", "Unconfined"];
 
-/** Faults of a pod's security context, with what it says about the host. */
+/** Validates a pod's security context, including process namespace sharing. */
 export function podSecurityFaults(spec: JsonObject, at: string): readonly Fault[] {
   const context = objectAt(spec, "securityContext") ?? {};
   return [
@@ -32,7 +32,7 @@ export function podSecurityFaults(spec: JsonObject, at: string): readonly Fault[
   ];
 }
 
-/** Faults of a container's security context. Privileged containers are allowed. */
+/** Validates a container's security context. Privileged containers are allowed. */
 export function containerSecurityFaults(container: JsonObject, at: string): readonly Fault[] {
   const context = objectAt(container, "securityContext");
   if (context === undefined) return [];

@@ -45,7 +45,7 @@ const POD_FIELDS = [
 
 const TOKEN_SECONDS_MIN = 600;
 
-/** In the order in which the server looks at them. Other sources are taken as they are. */
+/** In the real server's validation order. Sources with an empty check are accepted as they are. */
 const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["emptyDir", emptyDirFaults],
   ["hostPath", hostPathFaults],
@@ -79,7 +79,7 @@ const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["image", () => []],
 ]);
 
-/** Faults of the volumes of a pod. @see https://kubernetes.io/docs/concepts/storage/volumes/ */
+/** @see https://kubernetes.io/docs/concepts/storage/volumes/ */
 export function volumeFaults(spec: JsonObject, at: string): readonly Fault[] {
   const names = new Set<string>();
   return itemFaults(spec, `${at}.volumes`, (volume, path) => {
@@ -94,7 +94,6 @@ export function volumeFaults(spec: JsonObject, at: string): readonly Fault[] {
   });
 }
 
-/** The names of a pod's volumes. */
 export function volumeNames(spec: JsonObject): ReadonlySet<string> {
   return new Set(listAt(spec, "volumes").map((each) => textAt(each, "name") ?? ""));
 }
@@ -166,7 +165,7 @@ function ephemeralFaults(source: JsonObject, at: string): readonly Fault[] {
   return claimSpecFaults(spec, `${at}.volumeClaimTemplate.spec`);
 }
 
-/** The server names the list's place, not the item's. */
+/** The real server reports these errors at the source's path, without the item's index. */
 function downwardFaults(source: JsonObject, at: string): readonly Fault[] {
   return [
     ...modeFaults(source, `${at}.defaultMode`),

@@ -22,7 +22,7 @@ const ACCESS_MODES = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWri
 
 const VOLUME_MODES = ["Block", "Filesystem"];
 
-/** Faults of what a claim asks for. @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
+/** @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
 export function claimSpecFaults(spec: JsonObject, at: string): readonly Fault[] {
   const modes = listAt(spec, "accessModes");
   const storage = textAt(spec, "resources", "requests", "storage");
@@ -38,7 +38,6 @@ export function claimSpecFaults(spec: JsonObject, at: string): readonly Fault[] 
   ];
 }
 
-/** Faults of how a volume is used, of a claim or of a volume. */
 function accessModeFaults(modes: JsonObject[string] | undefined, at: string): readonly Fault[] {
   const names = listAt(modes).map((each) => (typeof each === "string" ? each : ""));
   const isMixed = names.includes("ReadWriteOncePod") && names.length > 1;
@@ -60,7 +59,7 @@ function storageFaults(storage: string | undefined, at: string): readonly Fault[
 const IMMUTABLE =
   "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
 
-/** A claim keeps what it asks for; once bound it may ask for more room. */
+/** A claim's spec is immutable, except that a bound claim may request more storage. */
 export function claimUpdateFaults(next: JsonObject, live: JsonObject): readonly Fault[] {
   const spec = objectAt(next, "spec") ?? {};
   const was = objectAt(live, "spec") ?? {};
@@ -76,7 +75,7 @@ export function claimUpdateFaults(next: JsonObject, live: JsonObject): readonly 
   ];
 }
 
-/** A volume may be named once, and a class where there was none. */
+/** The immutable part of the spec. `volumeName` and `storageClassName` may each be set once. */
 function fixedPart(spec: JsonObject, was: JsonObject, isBound: boolean): JsonObject {
   const resources = objectAt(spec, "resources") ?? {};
   const { requests: _, ...otherResources } = resources;
@@ -189,7 +188,7 @@ function firstSourceFaults(spec: JsonObject, field: string): readonly Fault[] {
   ];
 }
 
-/** Fields without which a source leads nowhere. */
+/** The required fields of each volume source. */
 const NEEDED: ReadonlyMap<string, readonly string[]> = new Map([
   ["hostPath", ["path"]],
   ["nfs", ["server", "path"]],

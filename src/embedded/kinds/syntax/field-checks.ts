@@ -19,17 +19,16 @@ import {
 import { portName } from "../../base/name-syntax.ts";
 import type { Strategy } from "../model/resource.ts";
 
-/** What is wrong with a text, in the server's words; empty when nothing is. */
+/** Returns the real server's error messages for a string. Empty if it is valid. */
 type Syntax = (text: string) => readonly string[];
 
 export type ObjectCheck = (object: JsonObject, at: string) => readonly Fault[];
 
-/** What `syntax` finds wrong with a text. */
 function syntaxFaults(path: string, text: string, syntax: Syntax): readonly Fault[] {
   return syntax(text).map((detail) => invalid(path, text, detail));
 }
 
-/** A text that must not be empty or left out. */
+/** Validates a required string. */
 export function requiredFaults(
   owner: JsonObject,
   path: string,
@@ -39,13 +38,13 @@ export function requiredFaults(
   return text === "" ? [required(path)] : syntaxFaults(path, text, syntax);
 }
 
-/** A text that may be empty or left out. */
+/** Validates a string if it is set and not empty. */
 export function optionalFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
   const text = textAt(owner, fieldOf(path)) ?? "";
   return text === "" ? [] : syntaxFaults(path, text, syntax);
 }
 
-/** The faults of an object that may be left out. */
+/** Validates an object if it is set. */
 export function objectFaults(
   owner: JsonObject,
   path: string,
@@ -56,8 +55,9 @@ export function objectFaults(
 }
 
 /**
- * The faults of the items of a list of objects.
- * @param path - Of the list; its last part is the field's name in `owner`.
+ * Validates each object in a list.
+ *
+ * @param path The list's field path, whose last part is its name in `owner`.
  */
 export function itemFaults(
   owner: JsonObject,
@@ -69,14 +69,14 @@ export function itemFaults(
   );
 }
 
-/** The faults of the texts of a list. */
+/** Validates each string in a list. */
 export function textFaults(owner: JsonObject, path: string, syntax: Syntax): readonly Fault[] {
   return listAt(owner, fieldOf(path)).flatMap((each, index) =>
     syntaxFaults(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
   );
 }
 
-/** A text that is one of a few. A text that is left out is no fault here. */
+/** Validates a string against its allowed values, if it is set. */
 export function choiceFaults(
   owner: JsonObject,
   path: string,
@@ -87,7 +87,7 @@ export function choiceFaults(
   return [notSupported(path, value, choices)];
 }
 
-/** A number that must not be negative. */
+/** Rejects a negative number. */
 export function negativeFaults(owner: JsonObject, path: string): readonly Fault[] {
   const value = owner[fieldOf(path)];
   if (typeof value !== "number" || value >= 0) return [];
@@ -98,7 +98,7 @@ export function fieldOf(path: string): string {
   return path.slice(path.lastIndexOf(".") + 1);
 }
 
-/** The check of a field that keeps its value. @param path - Such as `spec.selector`. */
+/** The update check for an immutable field, such as `spec.selector`. */
 export function fixed(path: string): Strategy["validateUpdate"] {
   const steps = path.split(".");
   return (next, live) => {
@@ -110,18 +110,17 @@ export function fixed(path: string): Strategy["validateUpdate"] {
 
 export const PORT_MAX = 65_535;
 
-/** In the order in which a refusal names them. */
+/** In the order of the error message. */
 export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
 
 const PORT_TEXT = "must be between 1 and 65535, inclusive";
 
-/** What is wrong with a number of a port. */
 export function portNumberFaults(field: string, port: Json): readonly Fault[] {
   const isPort = typeof port === "number" && port >= 1 && port <= PORT_MAX;
   return isPort ? [] : [invalid(field, port, PORT_TEXT)];
 }
 
-/** What is wrong with a port that is a number, or the name of one of a container's ports. */
+/** Validates a port number or a port name. */
 export function portFaults(field: string, port: Json): readonly Fault[] {
   if (typeof port !== "string") return portNumberFaults(field, port);
   return portName(port).map((detail) => invalid(field, port, detail));
@@ -134,7 +133,7 @@ const PERCENT_TEXT =
 
 const PERCENT_MAX = 100;
 
-/** Faults of a number of pods or a share of them, such as `25%`. */
+/** Validates a non-negative integer or a percentage, such as `25%`. */
 export function shareFaults(field: string, share: Json): readonly Fault[] {
   if (typeof share === "string") {
     return PERCENT.test(share) ? [] : [invalid(field, share, PERCENT_TEXT)];
@@ -143,20 +142,24 @@ export function shareFaults(field: string, share: Json): readonly Fault[] {
   return [invalid(field, share, "must be greater than or equal to 0")];
 }
 
-/** A share that is more than all. */
+/** Rejects a percentage over 100. */
 export function overAllFaults(field: string, share: Json): readonly Fault[] {
   const isOver =
     typeof share === "string" && PERCENT.test(share) && Number.parseInt(share, 10) > PERCENT_MAX;
   return isOver ? [invalid(field, share, "must not be greater than 100%")] : [];
 }
 
-/** Whether a number or share is none at all; a text that is neither counts as none. */
+/** Whether an integer or percentage is zero. An invalid string counts as zero. */
 export function isNoShare(share: Json | undefined): boolean {
   if (typeof share === "string") return !PERCENT.test(share) || Number.parseInt(share, 10) === 0;
   return share === undefined || share === 0;
 }
 
-/** Checks the first of the `choices` that `owner` has, and forbids the others. @param what - Such as `volume type`. */
+/**
+ * Validates the first of the `choices` that `owner` has, and forbids the others.
+ *
+ * @param what Names the choice in messages, such as `volume type`.
+ */
 export function oneOfFaults(
   owner: JsonObject,
   at: string,

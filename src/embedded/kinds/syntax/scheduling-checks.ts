@@ -13,7 +13,6 @@ const MATCH_ALL =
 
 const WEIGHT_MAX = 100;
 
-/** Faults of where a pod may run beside others. */
 export function affinityFaults(spec: JsonObject, at: string): readonly Fault[] {
   const affinity = objectAt(spec, "affinity");
   if (affinity === undefined) return [];
@@ -25,7 +24,7 @@ export function affinityFaults(spec: JsonObject, at: string): readonly Fault[] {
   ];
 }
 
-/** Faults of which nodes a volume or a pod can use. */
+/** Validates the node selector of a volume or pod. */
 export function nodeSelectorFaults(selector: JsonObject, at: string): readonly Fault[] {
   if (listAt(selector, "nodeSelectorTerms").length === 0) {
     return [required(`${at}.nodeSelectorTerms`, "must have at least one node selector term")];

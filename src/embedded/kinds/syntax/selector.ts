@@ -4,7 +4,6 @@ import { labelKeyFaults, labelValueFaults } from "../../base/name-syntax.ts";
 import { itemFaults, textFaults } from "./field-checks.ts";
 
 /**
- * Faults of a label selector.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
  */
 export function selectorFaults(selector: JsonObject, at: string): readonly Fault[] {
@@ -14,7 +13,7 @@ export function selectorFaults(selector: JsonObject, at: string): readonly Fault
   ];
 }
 
-/** Faults of labels, or of a selector that is nothing but labels. */
+/** Validates labels, or a selector that is a plain map of labels. */
 export function labelFaults(labels: JsonObject, at: string): readonly Fault[] {
   return Object.entries(labels).flatMap(([key, written]) => {
     const value = typeof written === "string" ? written : "";
@@ -34,7 +33,7 @@ function expressionFaults(expression: JsonObject, at: string): readonly Fault[] 
   ];
 }
 
-/** Whether an operator has the values that it needs. */
+/** Validates that an operator has the values that it needs. */
 export function operatorFaults(expression: JsonObject, at: string): readonly Fault[] {
   const operator = textAt(expression, "operator") ?? "";
   const hasValues = listAt(expression, "values").length > 0;
@@ -60,9 +59,11 @@ export function operatorFaults(expression: JsonObject, at: string): readonly Fau
 }
 
 /**
- * Whether a selector (`matchLabels` and `matchExpressions`) selects an object, or what a template makes, by its labels. An
- * empty one selects everything, none at all nothing.
- * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
+ * Whether a label selector matches an object or a pod template. An empty selector matches
+ * everything, and a missing one nothing.
+ *
+ * @see
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
  */
 export function isSelected(object: JsonObject, selector: JsonObject | undefined): boolean {
   if (selector === undefined) return false;

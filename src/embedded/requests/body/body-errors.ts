@@ -10,7 +10,7 @@ import { objectOf, wrongShape } from "./parsed-body.ts";
 
 const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
 
-/** Why not even the type of an object can be read; `undefined` when it can. */
+/** The error if apiVersion and kind cannot be read, or `undefined`. */
 export function unreadableType(value: Json): string | undefined {
   const shape = wrongShape(value);
   if (shape !== undefined) {
@@ -30,12 +30,12 @@ export function unreadableType(value: Json): string | undefined {
     : undefined;
 }
 
-/** What is said of a text that is no JSON before its type is known. */
+/** The real server's message for invalid JSON whose kind is not known yet. */
 export function typeMetaError(why: string): string {
   return `couldn't get version/kind; json parse error: ${why}`;
 }
 
-/** Why an object cannot be read as one of a built-in type; `undefined` when it says that it is one. */
+/** The error if an object declares another type than the expected built-in one, or `undefined`. */
 export function foreignType(
   written: JsonObject,
   { type, catalogue }: { type: BodyType; catalogue: Catalogue },
@@ -49,12 +49,12 @@ export function foreignType(
   if (known === undefined || known.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
-  // It is read as what it says it is before it is found to be the wrong thing.
+  // The real server decodes it as its declared type before it notices the mismatch.
   const { wrong } = decodeObject(written, known.schema);
   return wrong ?? unknown;
 }
 
-/** The type of lists of a built-in kind, or of anything. */
+/** Whether it is `List`, or the list kind of a built-in kind. */
 function isList(
   { group, version, kind }: { group: string; version: string; kind: string },
   catalogue: Catalogue,
@@ -71,12 +71,12 @@ function isList(
     );
 }
 
-/** What is said of a custom object that does not tell its kind. */
+/** The real server's message for a custom object without a kind. */
 export function missingKind(text: string): string {
   return `Object 'Kind' is missing in '${text}'`;
 }
 
-/** A custom object that says it is of another kind. */
+/** The error for a custom object of another kind. */
 export function wrongKind(
   object: JsonObject,
   { type, kind }: { type: Pick<BodyType, "group" | "kind">; kind: string },
@@ -87,19 +87,19 @@ export function wrongKind(
   ]);
 }
 
-/** A type as the server calls it inside: `apps.Deployment`. */
+/** The real server's internal type name: `apps.Deployment`. */
 function internalName({ group, kind }: BodyType): string {
   const [folder = ""] = (group === "" ? "core" : group).split(".");
   return `${folder}.${kind}`;
 }
 
-/** What a body says that its type does not take. */
+/** The unknown and duplicate fields of a body. */
 interface Leftovers {
-  /** The body when it is JSON, to find the order in; empty for YAML. */
+  /** The JSON body, for ordering the errors. Empty for YAML. */
   readonly text: string;
   readonly unknownFields: readonly string[];
   readonly duplicates: ReadonlyMap<string, number>;
-  /** For custom resources, whose fields are pruned only after the body was read. */
+  /** Custom resources are pruned only after decoding, which changes the order of errors. */
   readonly isCustom: boolean;
 }
 
@@ -121,7 +121,7 @@ export function duplicateErrors(duplicates: ReadonlyMap<string, number>): readon
   return [...duplicates.keys()].map((field) => `duplicate field "${field}"`);
 }
 
-/** The decoder of built-in kinds does not look into fields that it does not know. */
+/** The decoder for built-in kinds does not descend into unknown fields. */
 function knownOnes({ unknownFields, duplicates }: Leftovers): ReadonlyMap<string, number> {
   if (duplicates.size === 0) return duplicates;
   return new Map(
@@ -134,7 +134,7 @@ function knownOnes({ unknownFields, duplicates }: Leftovers): ReadonlyMap<string
   );
 }
 
-/** Unknown fields come sorted by type, not by text. */
+/** Sorts the errors by their position in the body. */
 function inOrderOfText({ text, unknownFields, duplicates }: Leftovers): readonly string[] {
   const { offsets } = scanJson(text, { withOffsets: true });
   const found = [

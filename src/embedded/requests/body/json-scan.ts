@@ -1,16 +1,22 @@
 import type { Step } from "../../../core/object/json.ts";
 
-/** What a JSON text says besides its value. */
+/** What `JSON.parse` does not report. */
 interface JsonScan {
-  /** Why it is no JSON, as Go's decoder says it; `undefined` for a good text. */
+  /** The syntax error, in the words of Go's decoder. `undefined` for valid JSON. */
   readonly wrong: string | undefined;
-  /** Keys that stand more than once in their object, in the order of the text, with the offset of the repetition. */
+  /** The paths of duplicate keys in document order, each with the offset of its repetition. */
   readonly duplicates: ReadonlyMap<string, number>;
-  /** Where each field first stands, when it was asked for. Paths are written as `spec.containers[0].name`. */
+  /**
+   * The offset of each field's first occurrence, if requested. Paths look like
+   * `spec.containers[0].name`.
+   */
   readonly offsets: ReadonlyMap<string, number>;
 }
 
-/** Levels of objects and lists in each other. The real server takes ten times as many, but our stack does not. */
+/**
+ * The maximum nesting depth. The real server allows ten times as much, which would overflow our
+ * stack.
+ */
 const DEPTH_MAX = 1_000;
 const END = "unexpected end of JSON input";
 
@@ -18,7 +24,7 @@ const SPACE = /[ \t\n\r]*/y;
 // oxlint-disable-next-line no-control-regex -- JSON forbids exactly these characters in a string
 const PLAIN = /[^"\\\u0000-\u001f]*/y;
 const DIGITS = /[0-9]*/y;
-/** Places inside a token. */
+/** Matches the error locations that are inside a token. */
 const INSIDE = /numeric literal|in literal|escape/;
 const LITERALS: ReadonlyMap<string, string> = new Map([
   ["t", "true"],
@@ -30,14 +36,14 @@ interface Scan {
   readonly text: string;
   readonly path: Step[];
   readonly duplicates: Map<string, number>;
-  /** `undefined` where nobody asks. */
+  /** `undefined` if offsets were not requested. */
   readonly offsets: Map<string, number> | undefined;
   at: number;
   wrong: string | undefined;
 }
 
 /**
- * Looks for what `JSON.parse` does not tell: repeated keys, and the error in Go's words.
+ * Finds duplicate keys, and words syntax errors as Go does.
  *
  * @see https://pkg.go.dev/encoding/json#SyntaxError
  */
@@ -52,7 +58,7 @@ export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }
   return { wrong: scan.wrong, duplicates, offsets: offsets ?? new Map() };
 }
 
-/** @returns whether a value stands there; else `scan.wrong` is set. */
+/** Returns whether a valid value follows. If not, `scan.wrong` is set. */
 function scanValue(scan: Scan): boolean {
   skip(scan, SPACE);
   const first = scan.text[scan.at] ?? "";
@@ -114,7 +120,7 @@ function scanList(scan: Scan): boolean {
   }
 }
 
-/** @returns the text without its escapes being resolved, but for keys with escapes. */
+/** Returns the string's value, or `undefined` after an error. */
 function scanText(scan: Scan): string | undefined {
   const start = scan.at;
   scan.at += 1;
@@ -177,7 +183,8 @@ function isTooDeep(scan: Scan): boolean {
 }
 
 function refuse(scan: Scan, where: string): false {
-  // At the end the decoder of the server tries a space, and only wonders where none may stand.
+  // At the end of the input, Go's decoder feeds itself a space, which is invalid only inside a
+  // token.
   const isSpaceBad = INSIDE.test(where);
   const character = scan.text.codePointAt(scan.at) ?? (isSpaceBad ? 0x20 : undefined);
   scan.wrong =
@@ -185,7 +192,7 @@ function refuse(scan: Scan, where: string): false {
   return false;
 }
 
-/** The decoder of the server looks at bytes, so of a character beyond ASCII it names the first one. */
+/** Go's decoder reads bytes, so it reports the first byte of a non-ASCII character. */
 function characterText(codePoint: number): string {
   const first =
     codePoint < 0x80 ? codePoint : (Buffer.from(String.fromCodePoint(codePoint))[0] ?? 0);
@@ -209,7 +216,7 @@ function isDigit(character: string | undefined): boolean {
   return character !== undefined && character >= "0" && character <= "9";
 }
 
-/** A path as the server's decoder writes it. */
+/** Formats a path as the real server's decoder does. */
 function fieldText(path: readonly Step[]): string {
   return path
     .map((step, index) => {

@@ -30,14 +30,13 @@ import {
   wrongShape,
 } from "./parsed-body.ts";
 
-/** How a body is to be read. */
 interface Reading {
   readonly type: BodyType;
   readonly validation: WriteOptions["fieldValidation"];
   readonly catalogue: Catalogue;
 }
 
-/** An object that was read, with apiVersion and kind, without fields that its type does not know. */
+/** A decoded object, with apiVersion and kind, and without unknown fields. */
 interface DecodedBody {
   readonly object: JsonObject;
   readonly warnings: readonly string[];
@@ -47,9 +46,10 @@ interface DecodedBody {
 const SHOWN_MAX = 30;
 
 /**
- * Reads the body of a create or a replacement.
+ * Decodes the body of a create or update.
  *
- * @throws {StatusError} 400 for what is no object of the type, 415 for a content type that is not read.
+ * @throws {StatusError} 400 if it is not an object of the type, 415 for an unsupported content
+ * type.
  */
 function decodeObjectBody(call: ObjectCall, reading: Reading): DecodedBody {
   const { type, validation } = reading;
@@ -73,7 +73,8 @@ function decodeObjectBody(call: ObjectCall, reading: Reading): DecodedBody {
 }
 
 /**
- * As `decodeObject`, but an empty list of managedFields is kept: it asks to forget who owns what.
+ * Like `decodeObject`, but keeps an empty managedFields list, which requests a reset of ownership.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
 export function decodeFields(written: JsonObject, schema: Schema): ReturnType<typeof decodeObject> {
@@ -90,7 +91,7 @@ function yamlErrors(repeats: readonly string[]): readonly string[] {
   return [`yaml: unmarshal errors:\n${repeats.map((each) => `  ${each}`).join("\n")}`];
 }
 
-/** The value of a body of JSON or YAML. @throws {StatusError} 415. */
+/** Parses a JSON or YAML body. @throws {StatusError} 415. */
 export function parsedBody({ contentType, body }: ObjectCall): ParsedBody {
   switch (contentType) {
     case "":
@@ -118,7 +119,7 @@ function unrecognized(
   );
 }
 
-/** The beginning of a body: readable when it may be JSON, else in hexadecimal digits. */
+/** The start of a body: as text if it looks like JSON, otherwise in hexadecimal. */
 function excerpt(body: string): string {
   if (body === "") return "<empty>";
   const bytes = Buffer.from(body);
@@ -127,7 +128,7 @@ function excerpt(body: string): string {
   return (body.startsWith("{") ? shown.toString() : shown.toString("hex")) + more;
 }
 
-/** The object with the type of the path where it names none itself. */
+/** A missing apiVersion or kind defaults to that of the request's path. */
 function builtInObject(value: Json, { type, catalogue }: Reading): JsonObject {
   const { kind: _kind, apiVersion: _version, ...rest } = objectOf(value);
   const kind = writtenText(value, "kind") ?? type.kind;
@@ -138,7 +139,7 @@ function builtInObject(value: Json, { type, catalogue }: Reading): JsonObject {
   return written;
 }
 
-/** The object of a custom kind, which must say itself what it is. */
+/** A custom object must declare its own apiVersion and kind. */
 function customObject(
   value: Json,
   { call, type }: { call: ObjectCall; type: BodyType },
@@ -157,7 +158,7 @@ function customObject(
   return object;
 }
 
-/** A text that is not empty. */
+/** A string field, or `undefined` if it is missing or empty. */
 function writtenText(value: Json, field: string): string | undefined {
   const text = textAt(value, field);
   return text === "" ? undefined : text;
@@ -173,7 +174,6 @@ function cannotBeHandled(
   );
 }
 
-/** What the body of an apply must be. */
 interface Expected {
   readonly apiVersion: string;
   readonly kind: string;
@@ -181,9 +181,9 @@ interface Expected {
 }
 
 /**
- * The applied configuration of a request's body.
+ * Parses the body of a server-side apply.
  *
- * @throws {StatusError} 400 for what is no object of the kind, or carries managedFields.
+ * @throws {StatusError} 400 if it is not an object of the kind, or has managedFields.
  */
 export function readApplied(
   call: ObjectCall,
@@ -231,7 +231,7 @@ export function readWrite(
   return { ...decodeObjectBody(call, reading), options };
 }
 
-/** The type that a body is to be of: the resource's own, or that of a subresource. */
+/** The expected type of a body: the resource's own, or a subresource's. */
 export interface BodyType {
   readonly group: string;
   readonly version: string;

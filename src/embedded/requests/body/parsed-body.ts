@@ -4,7 +4,7 @@ import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../c
 import { tooLargeToStore } from "../../base/status-error.ts";
 import { scanJson } from "./json-scan.ts";
 
-/** What a body says, or why it cannot be read. */
+/** A parsed body, or its syntax error. */
 export type ParsedBody =
   | {
       readonly ok: true;
@@ -16,12 +16,12 @@ export type ParsedBody =
     }
   | { readonly ok: false; readonly wrong: string };
 
-/** Words, marks, blanks and line ends of a YAML text, which take up to a second to read. */
+/** The token limit for a YAML body. Parsing this many takes up to a second. */
 const YAML_PIECES_MAX = 400_000;
-/** In YAML, integers of so many digits may be beyond what a double holds, which is refused there. */
+/** An integer this long may not fit a double, which the YAML parser rejects. */
 const LONG_NUMBER = /[0-9]{16}/;
 
-/** Reads a JSON text. `wrong` is what Go's decoder says. Integers beyond 2^53 lose digits. */
+/** Parses JSON, with the error messages of Go's decoder. Integers beyond 2^53 lose precision. */
 export function parseJsonBody(text: string): ParsedBody {
   const { wrong, duplicates } = scanJson(text, { withOffsets: false });
   if (wrong !== undefined) return { ok: false, wrong };
@@ -30,8 +30,9 @@ export function parseJsonBody(text: string): ParsedBody {
 }
 
 /**
- * Reads the first document of a YAML text; nothing is null. `wrong` begins with `yaml: ` as Go's decoder says it.
- * @throws {StatusError} 500 when aliases make it too large.
+ * Parses the first YAML document. Empty input is null. Errors start with `yaml: `, as in Go.
+ *
+ * @throws {StatusError} 500 if aliases make it too large.
  */
 export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
@@ -49,14 +50,20 @@ export function parseYamlBody(text: string): ParsedBody {
   return { ok: true, value: document.value, duplicates: new Map(), repeats };
 }
 
-/** Most YAML bodies are JSON, which is read much faster; `undefined` for those of which YAML has more to say. */
+/**
+ * Most YAML bodies are JSON, which parses much faster. Returns `undefined` if the YAML parser is
+ * needed.
+ */
 function parseAsJson(text: string): ParsedBody | undefined {
   if (!text.startsWith("{") || LONG_NUMBER.test(text)) return undefined;
   const parsed = parseJsonBody(text);
   return parsed.ok && parsed.duplicates.size === 0 ? parsed : undefined;
 }
 
-/** What Go calls a JSON value that is no object; `undefined` for an object and for null, which is taken as an empty one. */
+/**
+ * Go's name for a JSON value that is not an object. `undefined` for an object, and for null, which
+ * counts as an empty one.
+ */
 export function wrongShape(value: Json): string | undefined {
   if (value === null || isJsonObject(value)) return undefined;
   if (Array.isArray(value)) return "array";
@@ -68,10 +75,17 @@ export function objectOf(value: Json): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
-/** As large as a body may be, twice what is stored. It keeps what is larger from being worked on, so it need not be exact. */
+/**
+ * The body limit, which is twice the storage limit. It only avoids work on huge objects, so it need
+ * not be exact.
+ */
 const SIZE_MAX = 3 * 1024 * 1024;
 
-/** Refuses early what defaults, copies or aliases have made far too large. @throws {StatusError} 500, as the store does it. */
+/**
+ * Rejects an object early if defaults, copies or aliases have made it far too large.
+ *
+ * @throws {StatusError} 500, like the store.
+ */
 export function checkSize(value: Json): void {
   let size = 0;
   const waiting: Json[] = [value];
@@ -83,7 +97,7 @@ export function checkSize(value: Json): void {
   }
 }
 
-/** Characters in JSON, without those of the children and without escapes. */
+/** The value's approximate JSON length, without its children. */
 function ownSize(value: Json): number {
   if (typeof value === "string") return value.length + 2;
   if (isJsonList(value)) return value.length + 2;

@@ -12,15 +12,15 @@ import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Place } from "../../store/object-store.ts";
 import type { ObjectCall } from "./object-call.ts";
 
-/** Where the object of a request lies. */
+/** The store key of the request's object. */
 export function placeOf({ resource, namespace, name }: ObjectCall): Place {
   const { group, plural, isNamespaced } = resource;
   return { group, plural, namespace: isNamespaced ? namespace : "", name };
 }
 
 /**
- * A stored object in the version of the resource. Versions of a CRD differ in their name and their schema: what a schema has no
- * place for is not shown, and what it has a default for is, though it was not there when the object was stored.
+ * Converts a stored object to the resource's version. For a CRD, that version's schema prunes
+ * unknown fields and adds its defaults on every read.
  */
 export function inVersion(object: JsonObject, resource: Resource): JsonObject {
   const apiVersion = apiVersionOf(resource);
@@ -30,7 +30,7 @@ export function inVersion(object: JsonObject, resource: Resource): JsonObject {
   return strategy.setDefaults(decodeObject(named, schema).object);
 }
 
-/** The object of a request as it is stored, in the version of the request; `undefined` when there is none. */
+/** The request's stored object in the request's version, or `undefined`. */
 export function findLive(call: ObjectCall, world: World): JsonObject | undefined {
   const stored = world.store.get(placeOf(call));
   return stored === undefined ? undefined : inVersion(stored, call.resource);
@@ -44,9 +44,9 @@ export function requireLive(call: ObjectCall, world: World): JsonObject {
 }
 
 /**
- * The object with the namespace of the path; a cluster-scoped one loses the namespace it names.
+ * Sets the namespace from the path, or removes it from a cluster-scoped object.
  *
- * @throws {StatusError} 400 when the body names another one.
+ * @throws {StatusError} 400 if the body names another namespace.
  */
 export function matchNamespace(object: JsonObject, call: ObjectCall): JsonObject {
   const written = textAt(object, "metadata", "namespace");
@@ -73,7 +73,7 @@ export function matchIdentity(object: JsonObject, call: ObjectCall): JsonObject 
   );
 }
 
-/** Folders of the store that are named otherwise than the resource. */
+/** The etcd prefixes that differ from the resource's name. */
 const FOLDERS: ReadonlyMap<string, string> = new Map([
   ["services", "services/specs"],
   ["endpoints", "services/endpoints"],
@@ -87,7 +87,7 @@ const FOLDERS: ReadonlyMap<string, string> = new Map([
   ["apiservices.apiregistration.k8s.io", "apiregistration.k8s.io/apiservices"],
 ]);
 
-/** Holds a replacement to the uid that its body names. @throws {StatusError} 409. */
+/** Checks the uid in an update's body as a precondition. @throws {StatusError} 409. */
 export function checkUid(call: ObjectCall, { uid, live }: { uid: string; live: JsonObject }): void {
   const actual = textAt(live, "metadata", "uid") ?? "";
   if (uid === "" || uid === actual) return;
@@ -98,7 +98,7 @@ export function checkUid(call: ObjectCall, { uid, live }: { uid: string; live: J
   });
 }
 
-/** A uid was named, but there is no object that could have it. */
+/** The error for a body with a uid when the object does not exist. */
 export function missingUid({ resource, name }: ObjectCall, uid: string): StatusError {
   return conflict(resource, {
     name,
@@ -106,7 +106,7 @@ export function missingUid({ resource, name }: ObjectCall, uid: string): StatusE
   });
 }
 
-/** Where the real server would keep the object; it says so in the message. */
+/** The real server's etcd key, which its error message includes. */
 function storageKey({ resource, namespace, name }: ObjectCall): string {
   const { group, plural, isCustom, isNamespaced } = resource;
   const folder = isCustom ? `${group}/${plural}` : (FOLDERS.get(groupResource(resource)) ?? plural);

@@ -17,24 +17,23 @@ export interface ObjectCall {
   /** Without parameters, lower case: `application/apply-patch+yaml`. Empty without a body. */
   readonly contentType: string;
   readonly body: string;
-  /** The field manager when the request names none: the text before the first `/`. */
+  /** Its part before the first `/` is the default field manager. */
   readonly userAgent: string;
 }
 
-/** A request that was carried out. Refused ones throw a `StatusError`. */
+/** The result of a successful request. A failed one throws `StatusError`. */
 export interface ObjectAnswer {
-  /** 200 or 201 or 202. */
+  /** 200, 201 or 202. */
   readonly code: number;
   readonly body: JsonObject;
-  /** Sent as `text/plain` in place of `body`: what `pods/log` answers. */
+  /** Sent as `text/plain` instead of `body`, for `pods/log`. */
   readonly text?: string;
   /** Texts of `Warning` headers. */
   readonly warnings: readonly string[];
 }
 
 /**
- * Carries out the rest of a request. What its caller is warned of so far comes first in the answer, and goes along with a refusal.
- * @throws {StatusError} what `carryOut` throws, with the warnings.
+ * Runs the rest of a request, and prepends the warnings so far to its result or its `StatusError`.
  */
 export function carryWarnings<T extends { readonly warnings: readonly string[] }>(
   warnings: readonly string[],

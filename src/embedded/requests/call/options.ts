@@ -14,7 +14,6 @@ import type { World } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "./object-call.ts";
 import { APPLY_PATCH } from "./patch-types.ts";
 
-/** How a write is to be carried out. */
 export interface WriteOptions {
   readonly isDryRun: boolean;
   readonly manager: string;
@@ -24,15 +23,15 @@ export interface WriteOptions {
 
 type OptionsKind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
 
-/** Bytes of a field manager's name. */
+/** The maximum length of a field manager's name, in bytes. */
 const MANAGER_SIZE_MAX = 128;
 const VALIDATIONS = ["", "Ignore", "Strict", "Warn"];
 const APPLY_TYPES: ReadonlySet<string> = new Set([APPLY_PATCH, "application/apply-patch+cbor"]);
 
 /**
- * The options of a create, update or patch, from its query.
+ * Parses the query of a create, update or patch.
  *
- * @throws {StatusError} 422 for each option with a value that is not taken.
+ * @throws {StatusError} 422, listing each invalid option.
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  */
 export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
@@ -52,7 +51,7 @@ export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
   };
 }
 
-/** The faults of `dryRun`, which deletes take as well. */
+/** Validates `dryRun`, which deletes also accept. */
 export function faultsOfDryRun(values: readonly string[]): readonly Fault[] {
   if (values.every((value) => value === "All")) return [];
   return [notSupported("dryRun", values, ["All"])];
@@ -107,18 +106,17 @@ function managerOf({ query, userAgent }: ObjectCall): string {
   return Array.from(agent).filter(isPrintable).join("").slice(0, MANAGER_SIZE_MAX);
 }
 
-/** A query parameter of boolean type: only `0` and `false` mean no. */
+/** Parses a boolean query parameter. Only `0` and `false` are false. */
 export function isTrue(value: string | null): boolean {
   return value !== null && value !== "0" && value.toLowerCase() !== "false";
 }
 
-/** A 64-bit number of a query. @throws {StatusError} 400. */
+/** Parses an integer query parameter. @throws {StatusError} 400. */
 export function wholeNumber(text: string): number {
   if (/^[-+]?[0-9]+$/.test(text)) return Number(text);
   throw badRequest(`strconv.ParseInt: parsing ${quotedText(text)}: invalid syntax`);
 }
 
-/** A request that writes, with its options. */
 export interface Writing {
   readonly call: ObjectCall;
   readonly world: World;

@@ -8,12 +8,12 @@ export const APPLY_PATCH = "application/apply-patch+yaml";
 
 const FOR_ALL = [JSON_PATCH, MERGE_PATCH, APPLY_PATCH];
 
-/** The media types of the patches that a kind takes. */
+/** The patch media types that a kind accepts. */
 export function patchTypesOf({ isCustom }: { readonly isCustom: boolean }): readonly string[] {
   return isCustom ? FOR_ALL : [...FOR_ALL, STRATEGIC_PATCH];
 }
 
-/** A patch of a media type that its kind does not take: 415. */
+/** The 415 error for an unsupported patch type. */
 export function wrongPatchType({ isCustom }: { readonly isCustom: boolean }): StatusError {
   if (isCustom) return unknownFormat(FOR_ALL);
   return new StatusError(415, {

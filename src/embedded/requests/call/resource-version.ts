@@ -5,14 +5,14 @@ import type { World } from "../../kinds/model/resource.ts";
 /** Digits of a 64-bit number. */
 const VERSION = /^[0-9]{1,20}$/;
 
-/** Why a text is no resourceVersion, in Go's words; `undefined` for a good one and for none. */
+/** Go's error message for an invalid resourceVersion. `undefined` if it is valid or empty. */
 export function versionFault(resourceVersion: string): string | undefined {
   return resourceVersion === "" || VERSION.test(resourceVersion)
     ? undefined
     : `strconv.ParseUint: parsing ${quotedText(resourceVersion)}: invalid syntax`;
 }
 
-/** The resourceVersion of a query as a number, 0 for none. @throws {StatusError} 500 for another text. */
+/** Parses a resourceVersion. An empty one is 0. @throws {StatusError} 500 if it is invalid. */
 export function readVersion(resourceVersion: string): number {
   const fault = versionFault(resourceVersion);
   if (fault === undefined) return Number(resourceVersion);
@@ -20,16 +20,16 @@ export function readVersion(resourceVersion: string): number {
 }
 
 /**
- * Sees to it that what is read is at least as new as the caller asks for: it always is, unless that is in the future.
+ * Reads are always current, so only a resourceVersion from the future can fail.
  *
- * @throws {StatusError} 500 for a text that is no resourceVersion, 504 for one that is still to come.
+ * @throws {StatusError} 500 for an invalid resourceVersion, 504 for a future one.
  */
 export function checkAge(resourceVersion: string, { store }: Pick<World, "store">): void {
   const asked = readVersion(resourceVersion);
   if (asked > store.revision) throw futureVersion(asked, store.revision);
 }
 
-/** The refusal of a resourceVersion that is still to come. */
+/** The error for a resourceVersion that the store has not reached. */
 export function futureVersion(asked: number, current: number): StatusError {
   return new StatusError(504, {
     reason: "Timeout",

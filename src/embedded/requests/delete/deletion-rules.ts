@@ -14,7 +14,6 @@ import { timeText } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { DeleteOptions, Propagation } from "./deletion.ts";
 
-/** How an object is to be marked. */
 interface Marking {
   readonly resource: Resource;
   readonly options: DeleteOptions;
@@ -30,7 +29,7 @@ const FINALIZERS: Readonly<Record<Propagation, readonly string[]>> = {
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 export const CRD_CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
 
-/** An object with its finalizers and the time of its end; the live one itself when nothing about them changes. */
+/** Sets the deletion timestamp and finalizers. Returns `live` itself if nothing changes. */
 export function markForDeletion(live: JsonObject, marking: Marking): JsonObject {
   switch (groupKind(marking.resource)) {
     case "Namespace":
@@ -42,7 +41,7 @@ export function markForDeletion(live: JsonObject, marking: Marking): JsonObject 
   }
 }
 
-/** Whether an object waits for nothing any more. */
+/** Whether no finalizer or grace period remains. */
 export function mayGo(object: JsonObject): boolean {
   return (
     listAt(object, "metadata", "finalizers").length === 0 &&
@@ -62,7 +61,7 @@ function markObject(live: JsonObject, marking: Marking): JsonObject {
   return withMetadata(held, { ...end, ...next, deletionGracePeriodSeconds: grace });
 }
 
-/** A deletion that was asked for already can only be made earlier. The shorter time runs from when it was first asked for. */
+/** A second delete can only shorten the grace period, which still counts from the first delete. */
 function shortenGrace(object: JsonObject, { options, now }: Marking): JsonObject {
   const was = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
   const asked = options.graceSeconds ?? was;
@@ -77,7 +76,7 @@ function shortenGrace(object: JsonObject, { options, now }: Marking): JsonObject
   });
 }
 
-/** A namespace goes when it is empty, which its own finalizer waits for. */
+/** A namespace's own finalizer keeps it until it is empty. */
 function markNamespace(live: JsonObject, marking: Marking): JsonObject {
   const held = markFinalizers(live, marking);
   if (isTerminating(live)) return held;
@@ -85,7 +84,7 @@ function markNamespace(live: JsonObject, marking: Marking): JsonObject {
   return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
 }
 
-/** A CRD goes when its custom resources are gone. */
+/** A cleanup finalizer keeps a CRD until its custom resources are deleted. */
 function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
   const finalizers = textsAt(live, "metadata", "finalizers");
   const condition: JsonObject = {
@@ -107,7 +106,7 @@ function markDefinition(live: JsonObject, { now }: Marking): JsonObject {
   };
 }
 
-/** The finalizers that the garbage collector works off are those of the way that was asked for. */
+/** Sets the garbage collector's finalizer for the requested propagation policy. */
 function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonObject {
   const propagation = options.propagation ?? defaultPropagation(resource);
   const held = textsAt(live, "metadata", "finalizers");
@@ -118,7 +117,7 @@ function markFinalizers(live: JsonObject, { resource, options }: Marking): JsonO
   return { ...live, metadata: next.length === 0 ? metadata : { ...metadata, finalizers: next } };
 }
 
-/** Kinds of which a delete answers with the object, not with a `Status`. */
+/** The kinds whose delete returns the object instead of a `Status`. */
 const SHOWN: ReadonlySet<string> = new Set([
   "Pod",
   "Service",
@@ -133,23 +132,21 @@ const SHOWN: ReadonlySet<string> = new Set([
   "VolumeAttachment.storage.k8s.io",
 ]);
 
-/** Kinds that leave their dependents alone when nothing else is asked for. */
+/** The kinds whose default propagation policy is Orphan. */
 const ORPHANING: ReadonlySet<string> = new Set(["ReplicationController", "Job.batch"]);
 
 const ORPHANED_PODS =
   "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
-/** Whether the answer to a delete shows the object that is gone. */
 export function isShownWhenDeleted(resource: Resource): boolean {
   return SHOWN.has(groupKind(resource));
 }
 
-/** What becomes of dependents when the caller does not say. */
 function defaultPropagation(resource: Resource): Propagation {
   return ORPHANING.has(groupKind(resource)) ? "Orphan" : "Background";
 }
 
-/** The warning of a delete that says nothing about dependents. */
+/** Warns when a Job is deleted without a propagation policy. */
 export function deletionWarnings(
   resource: Resource,
   propagation: Propagation | undefined,
@@ -157,12 +154,15 @@ export function deletionWarnings(
   return propagation === undefined && groupKind(resource) === "Job.batch" ? [ORPHANED_PODS] : [];
 }
 
-/** Whether objects of a kind are given time to end by themselves. */
+/** Whether the kind supports graceful deletion. */
 export function isGraceful(resource: Resource): boolean {
   return groupKind(resource) === "Pod";
 }
 
-/** Seconds that an object is given to end by itself: none for most kinds, and for pods that run nowhere or no longer. */
+/**
+ * The grace period in seconds. It is 0 for other kinds than Pod, and for unscheduled or finished
+ * pods.
+ */
 function graceOf(
   { object, resource }: { object: JsonObject; resource: Resource },
   asked: number | undefined,

@@ -24,10 +24,12 @@ import {
   mayGo,
 } from "./deletion-rules.ts";
 
-/** Namespaces that nobody deletes. */
+/** Namespaces that cannot be deleted. */
 const LASTING: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
 
-/** Answers a `DELETE` of one object. @throws {StatusError} 404, or 409 for a precondition that does not hold. */
+/**
+ * Handles a `DELETE` of one object. @throws {StatusError} 404, or 409 for a failed precondition.
+ */
 export function deleteObject(call: ObjectCall, world: World): ObjectAnswer {
   const { resource } = call;
   const options = readDeleteOptions(call);
@@ -56,7 +58,7 @@ function successOf({ resource, name }: ObjectCall, live: JsonObject): JsonObject
   };
 }
 
-/** Answers a `DELETE` of a collection: each of its objects that the selectors take. @throws {StatusError} */
+/** Handles a `DELETE` of a collection, by deleting each selected object. @throws {StatusError} */
 export function deleteCollection(call: ObjectCall, world: World): ObjectAnswer {
   const options = readDeleteOptions(call);
   const { items, answer } = listObjects(call, world);
@@ -70,7 +72,6 @@ export function deleteCollection(call: ObjectCall, world: World): ObjectAnswer {
   return answer;
 }
 
-/** One object that is to be deleted. */
 interface Removal {
   readonly call: ObjectCall;
   readonly world: World;
@@ -78,17 +79,17 @@ interface Removal {
   readonly live: JsonObject;
 }
 
-/** Kinds whose preconditions are compared in the store, which has other words. */
+/** The real server checks these kinds' preconditions in storage, with a different message. */
 const COMPARED_IN_STORE: ReadonlySet<string> = new Set([
   "Namespace",
   "CustomResourceDefinition.apiextensions.k8s.io",
 ]);
 
 /**
- * Deletes an object, or marks it as one that goes away when its grace period is over and its finalizers are gone.
+ * Removes an object, or marks it for deletion while finalizers or a grace period remain.
  *
- * @returns the object as it was last; `isGone` tells whether it is out of the store.
- * @throws {StatusError} 409 when a precondition does not hold.
+ * @returns its last state, and whether it was removed from the store.
+ * @throws {StatusError} 409 for a failed precondition.
  */
 export function removeObject(removal: Removal): { object: JsonObject; isGone: boolean } {
   const { call, world, options, live } = removal;
@@ -96,7 +97,8 @@ export function removeObject(removal: Removal): { object: JsonObject; isGone: bo
   checkPreconditions(removal);
   const marked = markForDeletion(live, { resource, options, now: world.now() });
   const isGone = mayGo(marked);
-  // What goes at once is not marked first, but for kinds that are given time.
+  // An object that is removed at once is not marked first, unless its kind supports graceful
+  // deletion.
   const isMarked = marked !== live && (!isGone || isGraceful(resource));
   const last = isMarked ? marked : live;
   if (options.isDryRun) return { object: last, isGone };
@@ -112,7 +114,7 @@ function checkPreconditions(removal: Removal): void {
     checkAsStored(removal);
     return;
   }
-  // The server names the kind here where it names the resource elsewhere.
+  // This message of the real server has the kind where others have the resource.
   const named = { group: resource.group, plural: resource.kind };
   const uid = textAt(live, "metadata", "uid") ?? "";
   if (options.uid !== "" && options.uid !== uid) {
@@ -142,21 +144,19 @@ function checkAsStored({ call, options, live }: Removal): void {
   }
 }
 
-/** What becomes of the objects that a deleted one owns. */
 export type Propagation = "Orphan" | "Foreground" | "Background";
 
-/** How an object is to be deleted. */
 export interface DeleteOptions {
   readonly isDryRun: boolean;
-  /** `undefined` for what the kind does by default. */
+  /** `undefined` selects the kind's default. */
   readonly graceSeconds: number | undefined;
-  /** Empty for none. */
+  /** A precondition. Empty if unset. */
   readonly uid: string;
-  /** Empty for none. */
+  /** A precondition. Empty if unset. */
   readonly resourceVersion: string;
-  /** `undefined` for what the kind does by default. */
+  /** `undefined` selects the kind's default. */
   readonly propagation: Propagation | undefined;
-  /** The outdated way to ask for `Background`, which changes the code of the answer. */
+  /** The deprecated way to request `Background`, which changes the response's status code. */
   readonly isDependentDelete: boolean;
 }
 
@@ -164,9 +164,10 @@ const DELETE_OPTIONS = { group: "", version: "v1", kind: "DeleteOptions" };
 const PROPAGATIONS: readonly Propagation[] = ["Foreground", "Background", "Orphan"];
 
 /**
- * The options of a delete: those of its body or, without one, those of its query.
+ * Parses the options from the body, or from the query if there is no body.
  *
- * @throws {StatusError} 400 for a number that is none, 422 for a value that is not taken, 500 for a body that is no DeleteOptions.
+ * @throws {StatusError} 400 for an invalid number, 422 for an invalid value, 500 for a body that is
+ * not DeleteOptions.
  */
 export function readDeleteOptions(call: ObjectCall): DeleteOptions {
   const written = call.body === "" ? fromQuery(call.query) : fromBody(call);

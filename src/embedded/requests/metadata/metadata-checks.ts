@@ -20,7 +20,7 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import { negativeFaults } from "../../kinds/syntax/field-checks.ts";
 import { labelFaults } from "../../kinds/syntax/selector.ts";
 
-/** Bytes of all annotations of an object. */
+/** The total size of an object's annotations, in bytes. */
 const ANNOTATIONS_SIZE_MAX = 262_144;
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
   "kubernetes",
@@ -28,7 +28,7 @@ const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
   "foregroundDeletion",
 ]);
 
-/** Groups of built-in kinds that take any finalizer. */
+/** The built-in groups that accept finalizers without a domain. */
 const TAKING_SHORT: ReadonlySet<string> = new Set([
   "admissionregistration.k8s.io",
   "apiextensions.k8s.io",
@@ -37,7 +37,7 @@ const TAKING_SHORT: ReadonlySet<string> = new Set([
   "node.k8s.io",
 ]);
 
-/** What is wrong with the metadata of a new object, in the order in which the server finds it. */
+/** Validates a new object's metadata, in the real server's order. */
 export function checkMetadata(object: JsonObject, resource: Resource): readonly Fault[] {
   const metadata = objectAt(object, "metadata") ?? {};
   return [
@@ -48,11 +48,11 @@ export function checkMetadata(object: JsonObject, resource: Resource): readonly 
   ];
 }
 
-/** Names, as far as the rule of a kind says. */
+/** Validates `name` and `generateName` by the kind's rule, and `generation`. */
 export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault[] {
   const prefix = textAt(metadata, "generateName") ?? "";
   const name = textAt(metadata, "name") ?? "";
-  // A prefix may end in a dash, for more comes behind it.
+  // A prefix may end in a dash, because a suffix follows.
   const generated = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
   return [
     ...generated.map((detail) => invalid("metadata.generateName", prefix, detail)),
@@ -63,7 +63,7 @@ export function nameFaults(metadata: JsonObject, rule: NameRule): readonly Fault
   ];
 }
 
-/** Labels, annotations and owners. */
+/** Validates labels, annotations and owner references. */
 export function commonFaults(metadata: JsonObject): readonly Fault[] {
   return [
     ...labelFaults(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
@@ -72,7 +72,7 @@ export function commonFaults(metadata: JsonObject): readonly Fault[] {
   ];
 }
 
-/** What any finalizer must be. */
+/** The finalizer rules for all kinds. */
 export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
   const finalizers = textsAt(metadata, "finalizers");
   const isContrary = finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
@@ -92,7 +92,7 @@ export function finalizerFaults(metadata: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Most built-in kinds take no finalizers of others without a path. */
+/** Most built-in kinds require a domain in non-standard finalizers. */
 export function shortFinalizerFaults(metadata: JsonObject, resource: Resource): readonly Fault[] {
   if (resource.isCustom || TAKING_SHORT.has(resource.group)) return [];
   return textsAt(metadata, "finalizers").flatMap((name, index) => {
@@ -120,7 +120,7 @@ function annotationFaults(annotations: JsonObject): readonly Fault[] {
   ];
 }
 
-/** @returns what is wrong with a name, in the server's words; none for a good one. */
+/** Returns the real server's error messages for a name. Empty if it is valid. */
 type NameRule = (name: string) => readonly string[];
 
 const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
@@ -134,10 +134,7 @@ const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
   ["APIService.apiregistration.k8s.io", pathSegment],
 ]);
 
-/**
- * How the objects of a kind may be named.
- * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
- */
+/** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
 function nameRuleOf(resource: Resource): NameRule {
   return RULES.get(groupKind(resource)) ?? subdomainName;
 }
@@ -146,10 +143,10 @@ const FIELD = "metadata.ownerReferences";
 
 const FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
 
-/** Kinds that never own anything. */
+/** The kinds that cannot be owners. */
 const NO_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
 
-/** What is wrong with the owners of an object. At most one of them is its controller. */
+/** Validates owner references. At most one may be the controller. */
 function ownerFaults(owners: readonly JsonObject[]): readonly Fault[] {
   const controllers = owners
     .filter((owner) => owner["controller"] === true)
@@ -176,7 +173,7 @@ function faultsOfOwner(owner: JsonObject): readonly Fault[] {
   ];
 }
 
-/** With the fields in the order of the server's type, in which a message shows them. */
+/** Orders the fields as in the Go struct, which the error message shows. */
 function inOrder(owner: JsonObject): JsonObject {
   return onlyFields(owner, FIELDS);
 }

@@ -19,7 +19,6 @@ import {
   shortFinalizerFaults,
 } from "./metadata-checks.ts";
 
-/** What nobody may change once it is set. */
 const IMMUTABLE = [
   "name",
   "namespace",
@@ -30,8 +29,8 @@ const IMMUTABLE = [
 ];
 
 /**
- * What is wrong with the metadata of an object that replaces another. The server looks at it several times, for all kinds and
- * again for each kind, and lists a fault as often.
+ * Validates the metadata of an update. The real server validates it several times, generically and
+ * per kind, and repeats each error as often.
  */
 export function checkMetadataUpdate(
   next: JsonObject,
@@ -83,7 +82,7 @@ function changeFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
   ];
 }
 
-/** Nothing more may be asked to hold an object that is going away. */
+/** A terminating object cannot get new finalizers. */
 function newFinalizerFaults(metadata: JsonObject, was: JsonObject): readonly Fault[] {
   if (was["deletionTimestamp"] === undefined) return [];
   const held = textsAt(was, "finalizers");
@@ -98,15 +97,15 @@ function newFinalizerFaults(metadata: JsonObject, was: JsonObject): readonly Fau
   ];
 }
 
-/** How often the metadata of a replaced object is looked at, besides the two times for all kinds. */
+/** How often an update's metadata is validated, in addition to the two generic checks. */
 interface MetadataChecks {
-  /** As that of an object of the kind that replaces another. */
+  /** With the kind's update validation. */
   readonly asUpdate: number;
-  /** As that of a new object of the kind. */
+  /** With the kind's create validation. */
   readonly asNew: number;
 }
 
-/** Kinds of which a replacement is also checked like a new object, with the number of times. */
+/** The kinds whose updates also run their create validation, and how often. */
 const AS_NEW: ReadonlyMap<string, number> = new Map([
   ...[
     "ConfigMap",
@@ -137,13 +136,16 @@ const AS_NEW: ReadonlyMap<string, number> = new Map([
   ].map((kind): [string, number] => [kind, 2]),
 ]);
 
-/** Kinds that do not look at metadata themselves. */
+/** The kinds that do not validate metadata themselves. */
 const NOT_AT_ALL: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
 
-/** Kinds that do not look at it when their status is written. */
+/** The kinds that do not validate metadata in a status update. */
 const NOT_WITH_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 
-/** How often kube-apiserver 1.34 checks the metadata in a write, as counted by the causes of its refusals. */
+/**
+ * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
+ * errors.
+ */
 function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataChecks {
   const kind = groupKind(resource);
   const isStatus = subresource === "status";

@@ -5,14 +5,13 @@ import { parseJsonBody, wrongShape } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { PatchDocument, PatchFailure } from "./patch-document.ts";
 
-/** Operations of one JSON patch. */
 const OPERATIONS_MAX = 10_000;
 const FIELDS: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
 
 /**
- * Carries out the JSON patch of a request's body.
+ * Applies the JSON patch in a request's body.
  *
- * @throws {StatusError} 400 for what is no JSON patch, 413 for one that is too long, 422 for one that does not fit the object.
+ * @throws {StatusError} 400 if it is malformed, 413 if it is too long, 422 if it does not apply.
  */
 export function runJsonPatch(
   live: JsonObject,
@@ -57,7 +56,7 @@ function operationsOf(value: Json): readonly PatchOperation[] {
   return value.map(operationOf);
 }
 
-/** What the operations say besides what operations say. */
+/** Reports unknown and duplicate fields in the operations. */
 function leftoversOf(
   { value, duplicates }: { value: Json; duplicates: ReadonlyMap<string, number> },
   text: string,
@@ -94,7 +93,7 @@ function mistyped(shape: string, where: string): StatusError {
   return badRequest(`error decoding patch: json: cannot unmarshal ${shape} into ${where}`);
 }
 
-/** One operation of a JSON patch, as far as it is well-formed. */
+/** One operation of a JSON patch. Its fields may be missing. */
 export interface PatchOperation {
   readonly op: string;
   readonly path: string | undefined;
@@ -103,14 +102,15 @@ export interface PatchOperation {
   readonly value: Json | undefined;
 }
 
-/** Steps of one path. */
+/** The maximum number of segments in a path. */
 const STEPS_MAX = 1_000;
 
 /**
- * Carries out a JSON patch as the API server's library does it, which is more lenient than the RFC: `replace` adds a missing
- * key of an object, `copy` of a missing key gives null, negative indices count from the end, a path need not begin with `/`.
+ * Applies a JSON patch like the real server's library, which is more lenient than the RFC:
+ * `replace` adds a missing key, `copy` of a missing key gives null, negative indices count from the
+ * end, and a path need not start with `/`.
  *
- * @throws {PatchFailure} when an operation cannot be carried out, or all of them are too much work.
+ * @throws {PatchFailure} if an operation fails, or the patch exceeds the work limit.
  * @see https://www.rfc-editor.org/rfc/rfc6902
  */
 export function jsonPatch(document: Json, operations: readonly PatchOperation[]): Json {
@@ -149,7 +149,7 @@ const OPERATIONS: ReadonlyMap<string, Apply> = new Map<string, Apply>([
   ["test", applyTest],
 ]);
 
-/** The only operation that takes the document as a whole. */
+/** The only operation that can target the root. */
 function applyReplace(document: PatchDocument, { path, value = null }: PatchOperation): void {
   if (path === "") document.replaceRoot(value);
   else document.replace(stepsOf(path), value);
@@ -167,7 +167,7 @@ function applyTest(document: PatchDocument, { path, value }: PatchOperation): vo
   if (value === undefined || !document.isAt(stepsOf(path), value)) throw new PatchFailure();
 }
 
-/** Steps of a JSON pointer. What stands before the first slash is dropped. The root itself is no target. */
+/** The segments of a JSON pointer. Text before the first slash is dropped. The root is rejected. */
 function stepsOf(pointer: string | undefined): readonly string[] {
   const steps = (pointer ?? "").split("/").map(unescaped);
   const own = steps.slice(1);

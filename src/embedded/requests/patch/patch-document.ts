@@ -1,29 +1,31 @@
 import { isJsonList, isJsonObject, type Json } from "../../../core/object/json.ts";
 
-/** An operation that cannot be carried out. Only the patch as a whole is refused, so it says no more. */
+/** A failed operation. It has no details, because the response reports none. */
 export class PatchFailure extends Error {
   override readonly name = "PatchFailure";
 }
 
-/** A list or an object that only this patch knows, so that it may be changed in place. */
+/** A list or object that this patch has copied, and may therefore modify in place. */
 type Own =
   | { readonly kind: "list"; readonly value: Json[] }
   | { readonly kind: "object"; readonly value: Record<string, Json> };
 
-/** Levels of objects and lists in each other. */
+/** The maximum nesting depth. */
 const DEPTH_MAX = 1_000;
-/** Values that the copies of one patch make up together. */
+/** The total number of values that one patch may copy. */
 const COPIED_VALUES_MAX = 500_000;
-/** Characters that they make up. */
+/** The total size of those values, in characters. */
 const COPIED_SIZE_MAX = 3 * 1024 * 1024;
-/** Keys that are compared, and blocks of items that are moved, in one patch: about a second. */
+/**
+ * The work limit of one patch, in compared keys and moved blocks of items. It takes about a second.
+ */
 const WORK_MAX = 4_000_000;
-/** Items that are moved about as fast as one key is compared. */
+/** Moving this many list items costs about as much as comparing one key. */
 const BLOCK_ITEMS = 128;
 
 /**
- * A document that a patch changes step by step. Each list and object on the way of a change is copied once; from then on it is
- * the patch's own and is changed in place.
+ * A copy-on-write document. Each list and object on the path to a change is copied once, and then
+ * modified in place.
  */
 export class PatchDocument {
   #root: Json;
@@ -36,7 +38,9 @@ export class PatchDocument {
     this.#root = root;
   }
 
-  /** @throws {PatchFailure} when it is nested too deeply: that would exhaust the stack of others. */
+  /**
+   * @throws {PatchFailure} if it is nested so deeply that recursive code would overflow the stack.
+   */
   get value(): Json {
     let level: readonly Json[] = [this.#root];
     for (let depth = 0; level.length > 0; depth += 1) {
@@ -50,7 +54,10 @@ export class PatchDocument {
     this.#root = value;
   }
 
-  /** @returns `undefined` for a missing key of an object. @throws {PatchFailure} when the way there is none. */
+  /**
+   * @returns `undefined` for a missing last key.
+   * @throws {PatchFailure} if a parent is missing.
+   */
   find(steps: readonly string[]): Json | undefined {
     let here: Json | undefined = this.#root;
     for (const step of steps) {
@@ -60,7 +67,7 @@ export class PatchDocument {
     return here;
   }
 
-  /** Puts a value into an object, or between the items of a list. */
+  /** Sets an object's key, or inserts into a list. */
   add(steps: readonly string[], value: Json): void {
     const { parent, key } = this.#ownAt(steps);
     if (parent.kind === "object") {
@@ -73,7 +80,7 @@ export class PatchDocument {
     parent.value.splice(index, 0, value);
   }
 
-  /** Puts a value in the place of another; a missing key of an object is added. */
+  /** Replaces a value. A missing key of an object is added. */
   replace(steps: readonly string[], value: Json): void {
     const { parent, key } = this.#ownAt(steps);
     setChild(parent, key, value);
@@ -92,7 +99,10 @@ export class PatchDocument {
     Reflect.deleteProperty(parent.value, key);
   }
 
-  /** A value that stands in two places from now on, so none of it may be changed in place any more. */
+  /**
+   * Returns a value for `copy`. It will appear twice, so none of its parts may be modified in place
+   * any more.
+   */
   share(steps: readonly string[]): Json {
     const value = this.find(steps) ?? null;
     const waiting = [value];
@@ -107,7 +117,9 @@ export class PatchDocument {
     return value;
   }
 
-  /** Whether a value stands there, as JSON compares. @throws {PatchFailure} when that is too much to look at. */
+  /**
+   * Whether the value at the path equals `expected`. @throws {PatchFailure} over the work limit.
+   */
   isAt(steps: readonly string[], expected: Json): boolean {
     return this.#isEqual(expected, this.find(steps) ?? null);
   }
@@ -125,7 +137,7 @@ export class PatchDocument {
     return keys.every((key) => Object.hasOwn(b, key) && this.#isEqual(a[key] ?? null, b[key]));
   }
 
-  /** The list or object where the last step leads, and all above it, made the patch's own. */
+  /** The parent of the path's last segment, after making it and its ancestors mutable. */
   #ownAt(steps: readonly string[]): { readonly parent: Own; readonly key: string } {
     let parent = this.#made(this.#root);
     this.#root = parent.value;
@@ -170,7 +182,7 @@ function setChild(parent: Own, key: string, value: Json): void {
   else parent.value[indexOf(key, parent.value.length)] = value;
 }
 
-/** An own member also for `__proto__`, which an assignment would take otherwise. */
+/** Creates an own property even for `__proto__`, where an assignment would set the prototype. */
 function setMember(members: Record<string, Json>, key: string, value: Json): void {
   Object.defineProperty(members, key, {
     value,
@@ -185,14 +197,14 @@ function childrenOf(value: Json): readonly Json[] {
   return isJsonObject(value) ? Object.values(value) : [];
 }
 
-/** About the characters of a value in JSON, without its children. */
+/** The value's approximate JSON length, without its children. */
 function sizeOf(value: Json): number {
   if (isJsonList(value)) return value.length + 1;
   if (!isJsonObject(value)) return JSON.stringify(value).length;
   return Object.keys(value).reduce((size, key) => size + key.length + 4, 1);
 }
 
-/** @throws {PatchFailure} for what is no index below `length`. */
+/** @throws {PatchFailure} unless the key is an index below `length`. */
 function indexOf(key: string, length: number): number {
   const written = /^-?[0-9]+$/.test(key) ? Number(key) : Number.NaN;
   const index = written < 0 ? written + length : written;

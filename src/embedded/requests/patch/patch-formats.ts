@@ -25,7 +25,6 @@ import {
 } from "../call/patch-types.ts";
 import { runJsonPatch } from "./json-patch.ts";
 
-/** How the result of a patch is to be read. */
 interface Patching {
   readonly call: ObjectCall;
   readonly world: World;
@@ -33,12 +32,12 @@ interface Patching {
   readonly validation: WriteOptions["fieldValidation"];
 }
 
-/** What a patch made of an object, not yet checked against its type. */
+/** The result of a patch, before it is decoded against its type. */
 interface Patched {
   readonly object: JsonObject;
-  /** What a refusal says of a result that does not fit its type. */
+  /** Builds the error for a result that does not match its type. */
   readonly refuse: (why: string) => StatusError;
-  /** What the patch says that patches do not take, such as repeated keys. */
+  /** Strict decoding errors of the patch itself, such as duplicate keys. */
   readonly leftovers: readonly string[];
 }
 
@@ -51,10 +50,10 @@ const PATCHES: ReadonlyMap<string, Patch> = new Map<string, Patch>([
 ]);
 
 /**
- * Carries out a patch that starts from the live object.
+ * Applies a JSON, merge or strategic merge patch to the live object, and returns the result.
  *
- * @returns the object that is to replace it.
- * @throws {StatusError} 415 for another content type, 400 for what is no patch, 422 when the result is no object of its type.
+ * @throws {StatusError} 415 for another content type, 400 for a malformed patch, 422 if the result
+ * does not match its type.
  */
 export function runPatch(
   live: JsonObject,
@@ -90,7 +89,7 @@ function patchOf({ call }: Patching): Patch {
 
 function runJson(live: JsonObject, { call }: Pick<Patching, "call">): Patched {
   const { object: changed, leftovers } = runJsonPatch(live, call);
-  // The order matters for what is found to be wrong first.
+  // The key order determines which error is reported first.
   const object = sortedWhereTouched(changed, live);
   return { object, leftovers, refuse: (why) => badResult(object, why) };
 }
@@ -115,7 +114,7 @@ function runStrategicPatch(
   const shape = wrongShape(parsed.value);
   if (shape !== undefined) throw badRequest(notMap(shape));
   const patch = objectOf(parsed.value);
-  // The result keeps its type whatever the patch says.
+  // A patch cannot change apiVersion or kind.
   const { kind, apiVersion } = typeMetaOf(live);
   const object = { ...strategicMerge(live, patch, type.schema), kind, apiVersion };
   return {
@@ -134,7 +133,7 @@ function kindError(object: JsonObject, live: JsonObject): string | undefined {
   return missingKind(JSON.stringify(sortedWhereTouched(object, live)));
 }
 
-/** A custom object must stay of its kind. @throws {StatusError} 422. */
+/** A patch cannot change a custom object's apiVersion or kind. @throws {StatusError} 422. */
 function checkType(object: JsonObject, type: BodyType): void {
   const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== type.kind) throw wrongKind(object, { type, kind });
@@ -146,7 +145,7 @@ function checkType(object: JsonObject, type: BodyType): void {
   ]);
 }
 
-/** A built-in object that lost its type has the type of the path. */
+/** Restores the apiVersion and kind of a built-in object if the patch removed them. */
 function withType(object: JsonObject, type: BodyType): JsonObject {
   const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== "" && apiVersion !== "") return object;
@@ -157,7 +156,7 @@ function withType(object: JsonObject, type: BodyType): JsonObject {
   };
 }
 
-/** The 422 that shows what the patch made of the object. */
+/** The 422 error that quotes the patched object. */
 function badResult(object: JsonObject, why: string): StatusError {
   return badPatch(JSON.stringify(object), why);
 }

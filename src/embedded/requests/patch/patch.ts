@@ -18,12 +18,12 @@ import {
 } from "../write/write-rules.ts";
 import { runPatch } from "./patch-formats.ts";
 
-/** Answers a `PATCH` of an object or of its status, of any kind. @throws {StatusError} */
+/** Handles any `PATCH` of an object or its status. @throws {StatusError} */
 export function answerPatch(call: ObjectCall, world: World): ObjectAnswer {
   return call.contentType === APPLY_PATCH ? applyPatch(call, world) : patchObject(call, world);
 }
 
-/** Answers a `PATCH` of the three kinds that start from the live object. @throws {StatusError} */
+/** Handles a JSON, merge or strategic merge patch. @throws {StatusError} */
 function patchObject(call: ObjectCall, world: World): ObjectAnswer {
   const options = readOptions(call, "PatchOptions");
   const live = requireLive(call, world);
@@ -40,7 +40,7 @@ function patchObject(call: ObjectCall, world: World): ObjectAnswer {
 }
 
 /**
- * Answers a server-side apply; it creates what does not exist.
+ * Handles a server-side apply, which creates a missing object.
  *
  * @throws {StatusError} 409 for conflicts with other managers.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
@@ -63,7 +63,8 @@ function applyPatch(call: ObjectCall, world: World): ObjectAnswer {
 function createApplied(config: JsonObject, writing: Writing): ObjectAnswer {
   const { call } = writing;
   const { resource, subresource } = call;
-  // Odd, but so it is: the status of a kind that a replacement creates is created as well.
+  // As on the real server, an apply to `status` also creates the object if the kind allows create
+  // on update.
   const isCreated = subresource === "" || (subresource === "status" && isCreatedByUpdate(resource));
   if (!isCreated) throw notFound(resource, call.name);
   const tracked = trackWithinLimits(config, () =>

@@ -19,22 +19,24 @@ import type { ObjectAnswer, ObjectCall } from "../call/object-call.ts";
 import { wholeNumber } from "../call/options.ts";
 import { checkAge, versionFault } from "../call/resource-version.ts";
 
-/** Answers a `GET` of one object. @throws {StatusError} 404; 504 for a resourceVersion of the future. */
+/**
+ * Handles a `GET` of one object. @throws {StatusError} 404, or 504 for a future resourceVersion.
+ */
 export function readObject(call: ObjectCall, world: World): ObjectAnswer {
   checkAge(call.query.get("resourceVersion") ?? "", world);
   return { code: 200, body: requireLive(call, world), warnings: [] };
 }
 
-/** A list, and its objects with apiVersion and kind. */
+/** A list response, and its items with apiVersion and kind. */
 interface ObjectList {
   readonly answer: ObjectAnswer;
   readonly items: readonly JsonObject[];
 }
 
 /**
- * Lists the objects of a collection, page by page when a limit is set.
+ * Lists a collection, in pages if `limit` is set.
  *
- * @throws {StatusError} 400 for selectors and tokens that cannot be read, 410 for what is not kept any more.
+ * @throws {StatusError} 400 for an invalid selector or token, 410 for an expired version.
  */
 export function listObjects(call: ObjectCall, world: World): ObjectList {
   const { resource } = call;
@@ -89,7 +91,10 @@ function placeIn(
   return { within, namespace, name: textAt(object, "metadata", "name") ?? "" };
 }
 
-/** Lists of built-in kinds name the type once; custom objects carry it each, and always a `continue`. */
+/**
+ * Items of built-in kinds omit apiVersion and kind. Custom ones keep them, and their list always
+ * has `continue`.
+ */
 function listBody(
   items: readonly JsonObject[],
   { resource, revision, more }: { resource: Resource; revision: number; more: JsonObject },
@@ -108,7 +113,9 @@ function withoutType(object: JsonObject): JsonObject {
   return rest;
 }
 
-/** Whether an object is taken by the `labelSelector` and `fieldSelector` of a query. @throws {StatusError} 400. */
+/**
+ * Parses a query's `labelSelector` and `fieldSelector` into a predicate. @throws {StatusError} 400.
+ */
 export function readSelection(
   query: URLSearchParams,
   resource: Resource,
@@ -118,15 +125,14 @@ export function readSelection(
   return (object) => matchesLabels(labels, object) && matchesFields(fields, object);
 }
 
-/** Which page of a list, and of when. */
 interface ListOptions {
-  /** 0 for all. */
+  /** 0 means no limit. */
   readonly limit: number;
   /** Where the page begins; `undefined` for the first one. */
   readonly from: ListPosition | undefined;
-  /** The list as it was then; `undefined` for now. */
+  /** The revision to list at, or `undefined` for the current one. */
   readonly exactRevision: number | undefined;
-  /** The refusal of an `exactRevision` that is not kept any more. */
+  /** The error to throw if `exactRevision` has been compacted. */
   readonly expired: StatusError;
 }
 
@@ -150,7 +156,7 @@ function readListOptions({ query }: ObjectCall, world: World): ListOptions {
   checkVersion(version);
   checkAge(version, world);
   return {
-    // What is read from the server's cache is read as a whole.
+    // The real server serves version 0 from its watch cache, which ignores `limit`.
     limit: version === "0" ? 0 : limit,
     from,
     exactRevision: isExact(query, limit) ? Number(version) : undefined,
@@ -176,7 +182,9 @@ function checkVersion(version: string): void {
   );
 }
 
-/** A limited list of a version is one of exactly that version, for its pages must fit together. */
+/**
+ * A paged list with a resourceVersion uses exactly that version, so that its pages are consistent.
+ */
 function isExact(query: URLSearchParams, limit: number): boolean {
   const version = query.get("resourceVersion") ?? "";
   const match = query.get("resourceVersionMatch") ?? "";

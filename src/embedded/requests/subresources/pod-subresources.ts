@@ -13,7 +13,7 @@ import { readDeleteOptions, removeObject } from "../delete/deletion.ts";
 
 const BINDING = { group: "", version: "v1", kind: "Binding" };
 
-/** What creating a part of an object answers: the part is not stored. */
+/** The response to creating a subresource that is not stored. */
 const CREATED: JsonObject = {
   kind: "Status",
   apiVersion: "v1",
@@ -22,7 +22,10 @@ const CREATED: JsonObject = {
   code: 201,
 };
 
-/** Answers a `POST` to `binding`: the pod gets a node. @throws {StatusError} 409 when it has one. */
+/**
+ * Handles a `POST` to `binding`, which assigns the pod to a node. @throws {StatusError} 409 if it
+ * already has one.
+ */
 export function bindPod(call: ObjectCall, world: World): ObjectAnswer {
   const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), world);
   if (textAt(binding, "metadata", "name") !== call.name) {
@@ -64,7 +67,10 @@ function bound(pod: JsonObject, { node, now }: { node: string; now: number }): J
 
 const EVICTION = { group: "policy", version: "v1", kind: "Eviction" };
 
-/** Answers a `POST` to `eviction`: a delete of the pod, unless a disruption budget needs it. @throws {StatusError} */
+/**
+ * Handles a `POST` to `eviction`, which deletes the pod unless a disruption budget forbids it.
+ * @throws {StatusError}
+ */
 export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
   const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), world);
   if (textAt(eviction, "metadata", "name") !== call.name) {
@@ -83,9 +89,10 @@ export function evictPod(call: ObjectCall, world: World): ObjectAnswer {
 }
 
 /**
- * Refuses to evict a pod that its PodDisruptionBudget needs. What is there just now counts, and not only what the
- * budget's status says of it: of two evictions at once the second must not be too many.
- * @throws {StatusError} 429, or 500 when several budgets select the pod.
+ * Rejects an eviction that would violate a PodDisruptionBudget. It counts the current pods as well
+ * as reading the budget's status, which may be stale after another eviction.
+ *
+ * @throws {StatusError} 429, or 500 if several budgets select the pod.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/
  */
 export function checkBudget(pod: JsonObject, world: World): void {
@@ -102,7 +109,7 @@ export function checkBudget(pod: JsonObject, world: World): void {
   for (const budget of budgets) checkOne(pod, budget, world);
 }
 
-/** It runs not yet, not any more or not for long. */
+/** Pending, finished and terminating pods can always be evicted. */
 function isSpare(pod: JsonObject): boolean {
   const phase = textAt(pod, "status", "phase") ?? "";
   return isTerminating(pod) || ["Succeeded", "Failed", "Pending"].includes(phase);
@@ -122,7 +129,7 @@ function checkOne(pod: JsonObject, budget: JsonObject, world: World): void {
   );
 }
 
-/** Whether a pod may go that is not ready: always, or while enough others are. */
+/** An unready pod may be evicted with `AlwaysAllow`, or while enough others are healthy. */
 function takesUnready(budget: JsonObject): boolean {
   if (textAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow") return true;
   const wanted = countAt(budget, "desiredHealthy");

@@ -17,7 +17,7 @@ import type { Written } from "../write/creation.ts";
 import { checkVersion, storeReplacement } from "../write/replacement.ts";
 import { writerOf } from "../write/write-rules.ts";
 
-/** Answers a request about the `scale` of an object. @throws {StatusError} */
+/** Handles the `scale` subresource. @throws {StatusError} */
 export function answerScale(call: ObjectCall, world: World): ObjectAnswer {
   switch (call.verb) {
     case "get":
@@ -96,7 +96,7 @@ function answerWith({ object, warnings }: Written, { resource }: ObjectCall): Ob
   return { code: 200, body: scaleOf(object, resource), warnings };
 }
 
-/** The `Scale` of an object: how many of it there should be and are. A number of 0 that should be is left out. */
+/** An object's `Scale`. `spec.replicas` is omitted when it is 0. */
 function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   const paths = resource.scale;
   const wanted = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
@@ -121,20 +121,14 @@ function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
   return kind === "ReplicationController" ? labelsText(selector, "") : selectorText(selector, "");
 }
 
-/** A write to the scale of an object. */
 interface Scaling extends Writing {
   /** The object that is scaled. */
   readonly live: JsonObject;
 }
 
-/** The type of a scale. */
 const SCALE = { group: "autoscaling", version: "v1", kind: "Scale" };
 
-/**
- * Gives an object the number of replicas that a replaced or patched `Scale` says.
- *
- * @returns the scaled object.
- */
+/** Sets an object's replicas from an updated or patched `Scale`, and returns the object. */
 function writeScale(scale: JsonObject, scaling: Scaling): Written {
   const { call, live } = scaling;
   const { resource } = call;
@@ -150,7 +144,7 @@ function writeScale(scale: JsonObject, scaling: Scaling): Written {
   return storeReplacement({ ...scaling, next });
 }
 
-/** Gives an object the number of an applied `Scale`: an applied configuration with nothing else in it. */
+/** Turns an applied `Scale` into an apply of only the replicas field. */
 function applyToScale(config: JsonObject, scaling: Scaling): Written {
   const { call, live } = scaling;
   const { resource } = call;
@@ -185,7 +179,7 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
   throw invalidObject({ ...SCALE, name }, [invalid("spec.replicas", value, detail)]);
 }
 
-/** The object as based on the version that a scale names, or on the live one when it names none. */
+/** Uses the `Scale`'s resourceVersion as the precondition, if it has one. */
 function basedOn(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;
   return withMetadata(live, { resourceVersion });

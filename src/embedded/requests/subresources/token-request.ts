@@ -12,7 +12,10 @@ const SECONDS_MIN = 600;
 const SECONDS_MAX = 2 ** 32;
 const SECONDS = 3_600;
 
-/** Answers a `POST` to `token` of a service account. The token is none: nothing here takes it. @throws {StatusError} */
+/**
+ * Handles a `POST` to a service account's `token`. The token is a dummy that authenticates nothing.
+ * @throws {StatusError}
+ */
 export function requestToken(call: ObjectCall, world: World): ObjectAnswer {
   const { object, warnings } = readWrite(call, bodyTypeOf(TOKEN_REQUEST), world);
   const account = requireLive(call, world);

@@ -14,14 +14,13 @@ import type { Writing } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
 import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";
 
-/** Answers a `POST` to a collection. @throws {StatusError} */
+/** Handles a `POST` to a collection. @throws {StatusError} */
 export function createObject(call: ObjectCall, world: World): ObjectAnswer {
   const { resource } = call;
   const { object, warnings, options } = readWrite(call, resource, world);
   return carryWarnings(warnings, () => createRead(object, { call, world, options }));
 }
 
-/** Creates an object that was read. */
 function createRead(object: JsonObject, writing: Writing): ObjectAnswer {
   const { call, world } = writing;
   const { resource } = call;
@@ -43,18 +42,18 @@ export interface Written {
   readonly warnings: readonly string[];
 }
 
-/** Characters that a generated name gets after its prefix. */
+/** The length of a generated name's random suffix. */
 const SUFFIX_LENGTH = 5;
-/** Characters of the prefix that are kept, so that the whole stays a DNS label. */
+/** The prefix is truncated, so that the name stays a valid DNS label. */
 const PREFIX_MAX = 63 - SUFFIX_LENGTH;
-/** How often another name is generated when the first exists. */
+/** The number of attempts to generate an unused name. */
 const NAMES_MAX = 8;
 
 /**
- * Stores a new object: what the server sets, admission, checks.
+ * Sets the system fields of a new object, then admits, validates and stores it.
  *
- * @param tracked - With defaults and managedFields.
- * @throws {StatusError} 404 without its namespace, 422 for faults, 409 when the name is taken.
+ * @param tracked Already has defaults and managedFields.
+ * @throws {StatusError} 404 if its namespace is missing, 422 if it is invalid, 409 if it exists.
  */
 export function insertObject(tracked: JsonObject, { call, world, options }: Writing): Written {
   const { resource } = call;
@@ -84,7 +83,7 @@ export function insertObject(tracked: JsonObject, { call, world, options }: Writ
   return { object: world.store.put(place, next), warnings };
 }
 
-/** What only the server says about a new object. */
+/** Sets the generated name, uid and creation time. */
 function withSystemFields(object: JsonObject, call: ObjectCall, world: World): JsonObject {
   const metadata = objectAt(object, "metadata") ?? {};
   return withMetadata(object, {
@@ -94,7 +93,7 @@ function withSystemFields(object: JsonObject, call: ObjectCall, world: World): J
   });
 }
 
-/** A new object as its writer may describe it: what tells of a deletion is dropped. */
+/** Drops `selfLink` and the deletion fields, which a client cannot set on a new object. */
 export function asNew(object: JsonObject): JsonObject {
   const {
     selfLink: _link,
@@ -105,7 +104,7 @@ export function asNew(object: JsonObject): JsonObject {
   return { ...object, metadata };
 }
 
-/** The version that a caller has read does not matter for what does not exist. */
+/** Drops the resourceVersion, which is ignored when the object does not exist. */
 export function withoutVersion(object: JsonObject): JsonObject {
   const { resourceVersion: _, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
@@ -128,11 +127,7 @@ function withGeneration(object: JsonObject, { strategy }: Resource): JsonObject 
   return withMetadata(object, { generation: 1 });
 }
 
-/**
- * Sees to it that something may be created in the namespace of the request.
- *
- * @throws {StatusError} 404 when there is no such namespace, 403 when it is going away.
- */
+/** @throws {StatusError} 404 if the namespace is missing, 403 if it is terminating. */
 function checkNamespace(
   { resource, namespace }: ObjectCall,
   { name, world }: { name: string; world: World },

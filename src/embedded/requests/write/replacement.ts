@@ -30,18 +30,20 @@ import {
   writeWarnings,
 } from "./write-rules.ts";
 
-/** An object on its way to replace the live one. */
+/** An update of the live object. */
 interface Replacement extends Writing {
   readonly live: JsonObject;
   readonly next: JsonObject;
-  /** In place of that of the kind, for subresources that write what others may not. */
+  /**
+   * Replaces the kind's `prepareUpdate`, for a subresource that writes otherwise protected fields.
+   */
   readonly prepare?: Strategy["prepareUpdate"];
 }
 
 /**
- * Puts an object in the place of the live one, for updates and patches of any kind but apply.
+ * Replaces the live object, for an update or any patch except apply.
  *
- * @throws {StatusError} 409 when `next` carries another resourceVersion than the live object, 422 for faults.
+ * @throws {StatusError} 409 for a stale resourceVersion, 422 if `next` is invalid.
  */
 export function replaceObject(replacement: Replacement): Written {
   const { call, live } = replacement;
@@ -58,9 +60,8 @@ export function replaceObject(replacement: Replacement): Written {
 }
 
 /**
- * As `replaceObject`, for an object whose managedFields are settled.
- *
- * @returns the object as it is stored now; as it would be in a dry run.
+ * Like `replaceObject`, for an object whose managedFields are already computed. Returns the stored
+ * object, or in a dry run what would be stored.
  */
 export function storeReplacement(replacement: Replacement): Written {
   const { call, world, options, live } = replacement;
@@ -98,19 +99,22 @@ function updateFaults(next: JsonObject, { call, world, live }: Replacement): rea
   ];
 }
 
-/** The status of a custom object is checked by itself, and the texts name its fields from there. */
+/** A custom object's status is validated on its own, so the messages use paths relative to it. */
 function asOfStatus(fault: Fault): Fault {
   return { ...fault, detail: fault.detail.replace(/^status\.?(?=\S* in body )/, "") };
 }
 
-/** An empty list of managers says something, so it must outlive the defaults, which drop empty lists. */
+/**
+ * An empty managedFields list requests a reset, so it must survive defaulting, which drops empty
+ * lists.
+ */
 function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
   const managedFields = valueAt(metadata, "managedFields");
   if (!isJsonEqual(managedFields, [])) return filled;
   return withMetadata(filled, { managedFields: [] });
 }
 
-/** @throws {StatusError} 409 when the object is based on another version than the live one. */
+/** @throws {StatusError} 409 for a stale resourceVersion. */
 export function checkVersion({ call, live, next }: Replacement): void {
   const { resource, name } = call;
   const based = textAt(next, "metadata", "resourceVersion") ?? "";
@@ -125,7 +129,9 @@ export function checkVersion({ call, live, next }: Replacement): void {
   if (based !== textAt(live, "metadata", "resourceVersion")) throw outdated(resource, name);
 }
 
-/** Keeps what only the server says about an object. What a caller may not change is judged afterwards. */
+/**
+ * Keeps the metadata that the server manages. Validation later rejects changes to immutable fields.
+ */
 function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   const was = objectAt(live, "metadata") ?? {};
   const metadata = objectAt(next, "metadata") ?? {};
@@ -142,18 +148,18 @@ function isAbsent(value: JsonObject[string] | undefined): boolean {
   return value === undefined || value === null || value === "";
 }
 
-/** Fields of `metadata` that a write to `status` does not change, for kinds of which it changes any. */
+/** The metadata fields that a status update cannot change, by kind. */
 const KEPT_BY_STATUS: ReadonlyMap<string, readonly string[]> = new Map([
   ["Deployment.apps", ["labels"]],
   ["Pod", ["ownerReferences"]],
 ]);
 
-/** All that a user may write into `metadata`. */
+/** The metadata fields that a user can update. */
 const ALL_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
 
 /**
- * The object with what this path does not write as it is live: `status` on the object's own path, all but `status` on the
- * path of its status.
+ * Resets what this endpoint cannot write to its live value: `status` for the main resource, and
+ * everything else for `status`.
  */
 function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
   const { resource, subresource } = call;
@@ -174,7 +180,10 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
   );
 }
 
-/** Custom resources: metadata counts for managedFields, but is not stored. */
+/**
+ * In a custom resource's status update, metadata changes count for managedFields but are not
+ * stored.
+ */
 function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
   const was = objectAt(live, "metadata") ?? {};
   const metadata = ALL_METADATA.reduce<JsonObject>(
@@ -184,14 +193,14 @@ function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, metadata };
 }
 
-/** A copy with another value of one field; without the field for `undefined`. */
+/** Returns a copy with the field set, or removed for `undefined`. */
 function withField(object: JsonObject, field: string, value: Json | undefined): JsonObject {
   if (value !== undefined) return { ...object, [field]: value };
   const { [field]: _, ...rest } = object;
   return rest;
 }
 
-/** The object with a generation of one more when its wanted state has changed. A write to its status never does that. */
+/** Increments the generation if the desired state has changed. A status update never does. */
 function nextGeneration(
   next: JsonObject,
   { live, call }: { live: JsonObject; call: ObjectCall },
@@ -220,7 +229,7 @@ function annotationsOf(object: JsonObject): JsonObject {
   return objectAt(object, "metadata", "annotations") ?? {};
 }
 
-/** Whether two objects are equal but for the times of their managedFields, which alone are no reason to write. */
+/** A change of only the timestamps in managedFields is not stored. */
 function isSameButTimes(a: JsonObject, b: JsonObject): boolean {
   const { metadata: aMetadata, ...aRest } = a;
   const { metadata: bMetadata, ...bRest } = b;

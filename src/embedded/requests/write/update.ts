@@ -10,7 +10,7 @@ import { asNew, insertObject, type Written, withoutVersion } from "./creation.ts
 import { replaceObject } from "./replacement.ts";
 import { isCreatedByUpdate, trackWithinLimits, writerOf } from "./write-rules.ts";
 
-/** Answers a `PUT` of an object or of its status. @throws {StatusError} */
+/** Handles a `PUT` of an object or its status. @throws {StatusError} */
 export function updateObject(call: ObjectCall, world: World): ObjectAnswer {
   const { object, warnings, options } = readWrite(call, call.resource, world);
   return carryWarnings(warnings, () => putObject(object, { call, world, options }));
@@ -29,7 +29,7 @@ function putObject(object: JsonObject, writing: Writing): ObjectAnswer {
   return { code: 200, body: written.object, warnings: written.warnings };
 }
 
-/** @throws {StatusError} 404 for kinds that are only replaced. */
+/** @throws {StatusError} 404 unless the kind allows create on update. */
 function createByUpdate(next: JsonObject, writing: Writing): Written {
   const { call } = writing;
   const { resource } = call;
@@ -43,7 +43,10 @@ function createByUpdate(next: JsonObject, writing: Writing): Written {
   return insertObject(tracked, writing);
 }
 
-/** Answers a `PUT` of `finalize`, the only way to write `spec.finalizers`: a namespace that goes away goes with the last of them. */
+/**
+ * Handles a `PUT` of `finalize`, the only way to write `spec.finalizers`. Removing the last one
+ * deletes a terminating namespace.
+ */
 export function finalizeNamespace(call: ObjectCall, world: World): ObjectAnswer {
   const { object, warnings, options } = readWrite(call, call.resource, world);
   const next = matchIdentity(object, call);

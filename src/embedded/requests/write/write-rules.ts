@@ -16,7 +16,7 @@ import type { ObjectCall } from "../call/object-call.ts";
 import type { Writing } from "../call/options.ts";
 import type { Written } from "./creation.ts";
 
-/** Kinds that a `PUT` or an apply to a free name creates. */
+/** The kinds that a `PUT` creates if the object does not exist. */
 const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
   "Endpoints",
   "Event",
@@ -31,7 +31,7 @@ const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
   "ClusterRoleBinding.rbac.authorization.k8s.io",
 ]);
 
-/** Built-in kinds whose replacement must carry a resourceVersion, as that of every custom resource. */
+/** The built-in kinds whose updates require a resourceVersion, as all custom resources do. */
 const GUARDED: ReadonlySet<string> = new Set([
   "APIService.apiregistration.k8s.io",
   "CustomResourceDefinition.apiextensions.k8s.io",
@@ -45,7 +45,7 @@ export function isCreatedByUpdate(resource: Resource): boolean {
   return CREATED_BY_UPDATE.has(groupKind(resource));
 }
 
-/** Whether an object may be replaced without saying which version of it was read. */
+/** Whether an update may omit the resourceVersion. */
 export function isUnconditional(resource: Resource): boolean {
   return !resource.isCustom && !GUARDED.has(groupKind(resource));
 }
@@ -75,7 +75,7 @@ export function dedupeOwners(object: JsonObject): Written {
   };
 }
 
-/** What a write that is allowed is warned of. @param live - `undefined` for a create. */
+/** The warnings for an accepted write. `live` is `undefined` for a create. */
 export function writeWarnings(
   next: JsonObject,
   live: JsonObject | undefined,
@@ -86,7 +86,9 @@ export function writeWarnings(
   return [...finalizerWarnings(next, live, resource), ...ofKind];
 }
 
-/** Finalizers without a domain; most built-in kinds refuse them. */
+/**
+ * Warns about a custom resource's new finalizers without a domain. Most built-in kinds reject them.
+ */
 function finalizerWarnings(
   next: JsonObject,
   live: JsonObject | undefined,
@@ -104,8 +106,9 @@ function finalizerWarnings(
 }
 
 /**
- * Runs `track`, which finds the owners of all fields of an object.
- * @throws {StatusError} 500 for an object that is far too large, 504 when it takes too long; what `track` throws.
+ * Runs `track`, which computes managedFields, within size and time limits.
+ *
+ * @throws {StatusError} 500 for a huge object, 504 on timeout. Errors of `track` pass through.
  */
 export function trackWithinLimits(object: JsonObject, track: () => JsonObject): JsonObject {
   checkSize(object);

@@ -2,26 +2,28 @@ import { isJsonList, type Json } from "../../../core/object/json.ts";
 import { goScalarOf } from "../kubernetes-types.ts";
 import type { Schema } from "../schema.ts";
 
-/** Where in an object the decoder stands. */
+/** The decoder's position in an object. */
 export interface Place {
   /** Go's name of the innermost struct. */
   readonly struct: string;
-  /** Field names from the outermost struct, without indices and keys of maps: this is how Go names a place. */
+  /** The path in Go's error messages: field names only, without indices or map keys. */
   readonly goPath: string;
   /** Such as `spec.containers[0].name`. */
   readonly path: string;
 }
 
-/** What the decoder cannot read. */
 export interface Fault {
   readonly message: string;
-  /** In the words for the result of a strategic merge patch, which the server reads by another way. */
+  /**
+   * The message after a strategic merge patch, whose result the real server decodes with other
+   * code.
+   */
   readonly inPatch: string;
-  /** It ends the decoding, so it is reported even after other faults. */
+  /** Whether it aborts decoding, and so takes precedence over earlier errors. */
   readonly isFinal: boolean;
 }
 
-/** A value of another type than the field's, in the words of Go's JSON decoder. */
+/** A type mismatch, in the words of Go's JSON decoder. */
 export function typeFault(value: Json, schema: Schema, place: Place): Fault {
   const goType = schema.go?.type ?? schema.type;
   const isFraction = typeof value === "number" && schema.type === "integer";
@@ -33,7 +35,7 @@ export function typeFault(value: Json, schema: Schema, place: Place): Fault {
   };
 }
 
-/** Of a type that reads itself. */
+/** An error from a Go type with its own `UnmarshalJSON`, which aborts decoding. */
 export function finalFault(message: string, inPatch = message): Fault {
   return { message, inPatch, isFinal: true };
 }
@@ -54,7 +56,7 @@ function cannotConvert(value: Json, schema: Schema, goType: string): string {
   return `unrecognized type: ${goScalarOf(schema)}`;
 }
 
-/** What Go's reflection calls it. */
+/** The value's `reflect.Kind` in Go. */
 function reflectKindOf(value: Json): string {
   if (isJsonList(value)) return "slice";
   if (typeof value === "number") return Number.isInteger(value) ? "int64" : "float64";

@@ -5,40 +5,43 @@ import { childPath, type Schema } from "../schema.ts";
 import { cannotUnmarshal, kindOf } from "./decoding-fault.ts";
 import { decodeTyped } from "./typed-decoder.ts";
 
-/** What the server reads in a body. */
 export interface DecodedObject {
-  /** Without unknown fields; of built-in kinds with the zero values that Go's structs show and without those they drop. */
+  /**
+   * Without unknown fields. For built-in kinds, zero values are added or dropped as Go's structs
+   * do.
+   */
   readonly object: JsonObject;
   /** Paths such as `spec.containers[0].imagee`, in the order in which the server reports them, 100 at most. */
   readonly unknownFields: readonly string[];
-  /** The first type error in the words of the server's decoder; `object` is of no use then. */
+  /** The first type error, in the real server's words. If it is set, `object` is unusable. */
   readonly wrong: string | undefined;
-  /** The first one in the words that the server has for the result of a strategic merge patch; built-in kinds only. */
+  /** The same error as reported after a strategic merge patch. Only for built-in kinds. */
   readonly wrongInPatch: string | undefined;
 }
 
-/** Reads a whole object as the server's decoder does, before any default. Idempotent. */
+/** Decodes an object as the real server does, before defaulting. Idempotent. */
 export function decodeObject(object: JsonObject, schema: Schema): DecodedObject {
   return schema.go === undefined ? decodeCustom(object, schema) : decodeTyped(object, schema);
 }
 
 const TYPE_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
 
-/** Collects what is found while a value is walked. */
+/** Collects unknown fields and errors during the walk. */
 interface Findings {
   readonly pruned: string[];
   /** Unknown fields of the object's own `metadata`, reported first. */
   readonly metadata: string[];
-  /** Those of embedded objects, reported last. */
+  /** Unknown metadata fields of embedded objects, reported last. */
   readonly embedded: string[];
   readonly wrong: string[];
 }
 
 /**
- * Reads an object of a custom kind: fields that its schema does not know are dropped, and nulls that stand for nothing;
- * `metadata` is read as that of any object.
- * Values of a wrong type are left to the check of values.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
+ * Decodes a custom object. It prunes unknown fields and non-nullable nulls, and decodes `metadata`
+ * as for any kind. Type mismatches are left to validation.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
  */
 export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject {
   const findings: Findings = { pruned: [], metadata: [], embedded: [], wrong: [] };
@@ -55,7 +58,7 @@ export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject 
 interface Walk {
   readonly schema: Schema;
   readonly path: string;
-  /** It has apiVersion, kind and metadata. */
+  /** Whether it is a resource with apiVersion, kind and metadata. */
   readonly isWhole: boolean;
   readonly findings: Findings;
 }
@@ -64,7 +67,7 @@ function pruneObject(object: JsonObject, walk: Walk): JsonObject {
   return mapFields(object, (value, name) => pruneField(name, value, walk));
 }
 
-/** @returns `undefined` for a field that goes. */
+/** @returns `undefined` for a pruned field. */
 function pruneField(name: string, value: Json, walk: Walk): Json | undefined {
   const { schema, findings, isWhole } = walk;
   const path = childPath(walk.path, name);

@@ -19,7 +19,7 @@ const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
 const ZERO_TIME = "0001-01-01T00:00:00";
 
-/** A type that reads itself does not know where it stands. */
+/** A Go type with its own `UnmarshalJSON` reports no position. */
 const NOWHERE: Place = { struct: "", goPath: "", path: "" };
 
 type Decode = (value: Json, schema: Schema, place: Place) => Scalar;
@@ -36,7 +36,7 @@ const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kep
 const BYTE_MAX = 255;
 const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
 
-/** A text, number or boolean of a built-in kind as the server writes it back. `value` is not null. */
+/** Decodes and normalizes a scalar of a built-in kind. `value` must not be null. */
 export function decodeScalar(value: Json, schema: Schema, place: Place): Scalar {
   const decode = DECODERS[schema.type];
   return decode === undefined
@@ -52,7 +52,7 @@ function decodeAs(
   return typeof value === type ? read(value) : wrong(typeFault(value, schema, place));
 }
 
-/** A type that reads itself ends the decoding. */
+/** `IntOrString` has its own `UnmarshalJSON`, so an error aborts decoding. */
 function decodeIntOrText(value: Json, schema: Schema, place: Place): Scalar {
   if (typeof value === "string") return read(value);
   const scalar = decodeInteger(value, { ...schema, ...INT32 }, place);
@@ -133,14 +133,15 @@ function wrong(fault: Fault): Scalar {
   return { kind: "wrong", fault };
 }
 
-/** Four digits stand for three bytes. */
+/** Four base64 characters encode three bytes. */
 const GROUP = 4;
 const SKIPPED = new Set(["\n", "\r"]);
 const DIGIT = /[A-Za-z0-9+/]/;
 
 /**
- * The index in bytes of the first fault that Go's base64 decoder finds: it skips line breaks and wants padding.
- * @returns `undefined` for a text that it reads.
+ * The byte offset of the first error that Go's base64 decoder reports, or `undefined`. It skips
+ * line breaks and requires padding.
+ *
  * @see https://www.rfc-editor.org/rfc/rfc4648#section-4
  */
 export function findBase64Fault(text: string): number | undefined {
@@ -156,7 +157,7 @@ export function findBase64Fault(text: string): number | undefined {
   return findPaddingFault(bytes, { places, stop });
 }
 
-/** At `stop` stands the first character that is no digit; only padding may. */
+/** `stop` is the first character outside the alphabet, which must start valid padding. */
 function findPaddingFault(
   bytes: string,
   { places, stop }: { readonly places: readonly number[]; readonly stop: number },

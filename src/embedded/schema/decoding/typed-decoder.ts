@@ -7,18 +7,19 @@ import { type Fault, finalFault, type Place, typeFault } from "./decoding-fault.
 import type { DecodedObject } from "./object-decoder.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
 
-/** The server stops counting there. */
+/** The real server reports no more than this. */
 const UNKNOWN_FIELDS_MAX = 100;
 
-/** Collects what is wrong while a value is walked. */
+/** Collects unknown fields and errors during the walk. */
 interface Findings {
   readonly unknownFields: string[];
   readonly faults: Fault[];
 }
 
 /**
- * Reads an object into a Go struct and writes it out again, as it happens to each object of a built-in kind.
- * @param path Of the object in the whole, for unknown fields; empty for a whole object.
+ * Imitates the round trip through a Go struct that every built-in object makes.
+ *
+ * @param path The prefix for the paths of unknown fields. Empty at the root.
  */
 export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
   const findings: Findings = { unknownFields: [], faults: [] };
@@ -60,7 +61,7 @@ function decodeStruct(object: JsonObject, { schema, place, findings }: Walk): Js
   return Object.fromEntries(shown);
 }
 
-/** @returns `undefined` for null and for what is wrong. */
+/** @returns `undefined` for null, and after an error. */
 function decodeValue(value: Json, walk: Walk): Json | undefined {
   const { schema, place, findings } = walk;
   if (value === null) return undefined;
@@ -124,8 +125,9 @@ type Decode = (object: JsonObject, schema: Schema) => DecodedObject;
 const PROPS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps";
 
 /**
- * Reads the places of a CRD's schema that hold a schema or something else (`items`, `additionalProperties`, `dependencies`).
- * Unknown fields below them vanish unreported, as on the real server. Any other value is left as it is.
+ * Decodes the union fields of a CRD's schema: `items`, `additionalProperties` and `dependencies`.
+ * As on the real server, unknown fields inside them are dropped silently. Other values are returned
+ * unchanged.
  */
 function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): Read {
   switch (schema.typeName) {
@@ -151,7 +153,7 @@ function readProps(value: JsonObject, decode: Decode): Read {
   if (type === undefined) return { value, wrong: undefined };
   const { object, wrong } = decode(value, type);
   if (wrong === undefined) return { value: object, wrong: undefined };
-  // Go puts the outer place over the inner one.
+  // Go replaces the inner position with the outer one.
   return {
     value: undefined,
     wrong: (place) =>

@@ -1,11 +1,11 @@
 import { compareText } from "../../../core/base/text.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../../core/object/json.ts";
 
-/** Go writes fractions from this power of ten on with an exponent. */
+/** From this power of ten, Go prints a float with an exponent. */
 const EXPONENT_MIN = 6;
 const FRACTION_EXPONENT_MIN = -4;
 
-/** A value as Go's `%v` prints it, which error texts of the server do: `map[a:1 b:[x y]]`. */
+/** Formats a value like Go's `%v`, which the real server's errors use: `map[a:1 b:[x y]]`. */
 export function goText(value: Json): string {
   if (isJsonList(value)) return `[${value.map(goText).join(" ")}]`;
   if (!isJsonObject(value)) return scalarText(value, String);
@@ -59,12 +59,12 @@ function numberText(number: number): string {
 
 const HTML = /[<>&\u2028\u2029]/g;
 
-/** JSON text as Go writes it: keys sorted, no spaces, and what HTML gives a meaning escaped. */
+/** Serializes like Go: sorted keys, no spaces, and escaped HTML characters. */
 export function goJsonText(value: Json): string {
   return withoutHtml(sortedText(value));
 }
 
-/** A JSON text in which what HTML gives a meaning is escaped, as Go's encoder does it. */
+/** Escapes HTML characters in JSON, as Go's encoder does. */
 export function withoutHtml(jsonText: string): string {
   return jsonText.replaceAll(
     HTML,
@@ -81,7 +81,7 @@ function sortedText(value: Json): string {
   return `{${members.join(",")}}`;
 }
 
-/** Beyond, the server reads a whole number as a fraction. */
+/** The real server decodes larger integers as floats. */
 const INTEGER_MAX = 2 ** 63;
 
 /** Whether the server reads a number as an integer. */

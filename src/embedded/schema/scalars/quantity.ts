@@ -1,13 +1,13 @@
-/** A quantity such as `500m` or `1Gi` in its final form, or why the text is none. */
+/** A canonical quantity such as `500m` or `1Gi`, or the parse error. */
 type ParsedQuantity =
   | {
       readonly kind: "parsed";
-      /** As the server writes it back. */
+      /** The canonical form. */
       readonly text: string;
     }
   | { readonly kind: "wrong"; readonly message: string };
 
-/** Digits up to which the server keeps the text of a number that is in its final form. */
+/** Up to this many digits, the real server keeps the original text of a canonical quantity. */
 const KEPT_DIGITS_MAX = 18;
 const KEPT_BINARY_DIGITS_MAX = 15;
 
@@ -24,7 +24,9 @@ export function parseQuantity(written: string): ParsedQuantity {
   return { kind: "parsed", text: formatQuantity(isNegative ? -size : size, suffix.notation) };
 }
 
-/** The server keeps a text that looks final to it, even where its own writing would differ (`+1`, `5.`). */
+/**
+ * The real server keeps text that looks canonical, even if formatting would change it (`+1`, `5.`).
+ */
 function isKept({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
   const length = whole.length + fraction.length;
   if (notation === "binary") {
@@ -55,7 +57,7 @@ function formatBinary(amount: bigint): string {
   return `${rest}${BINARY_SUFFIXES[index] ?? ""}`;
 }
 
-/** Powers of thousand. Beyond `E` the server has no suffix and writes none, which is a fault of its own. */
+/** Uses powers of 1000. Beyond `E` there is no suffix, and the real server wrongly writes none. */
 function formatDecimal(nanos: bigint, isExponent: boolean): string {
   let rest = nanos;
   let exponent = NANO_EXPONENT;
@@ -71,11 +73,11 @@ type Notation = "decimal" | "exponent" | "binary";
 
 interface Suffix {
   readonly notation: Notation;
-  /** Of ten or of two. */
+  /** The base is two for binary notation, and otherwise ten. */
   readonly exponent: number;
 }
 
-/** A quantity taken apart, or why the text is none. */
+/** The parts of a quantity, or the parse error. */
 type ReadQuantity =
   | {
       readonly kind: "read";
@@ -91,11 +93,11 @@ const SUFFIX_FAULT = "unable to parse quantity's suffix";
 
 const PARTS = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[+-]?[0-9]*)$/;
 const EXPONENT = /^[eE]([+-]?[0-9]+)$/;
-/** Larger exponents and longer texts are refused: they would only make this process calculate for minutes. */
+/** Larger exponents and longer inputs are rejected, because they would take minutes to compute. */
 const EXPONENT_MAX = 1_000;
 const LENGTH_MAX = 1_000;
 
-/** From nano on, by thousand. */
+/** From 10⁻⁹ upwards, in steps of 1000. */
 const DECIMAL_SUFFIXES = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const BINARY_SUFFIXES = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const NANO_EXPONENT = -9;
@@ -127,7 +129,7 @@ interface Digits {
   readonly fraction: string;
 }
 
-/** The size in units of 10⁻⁹, without its sign. Rounded up, so that a tiny amount is not nothing. */
+/** The absolute value in units of 10⁻⁹, rounded up so that a tiny amount is not zero. */
 export function nanosOf({ whole, fraction }: Digits, suffix: Suffix): bigint {
   const value = BigInt(whole + fraction);
   if (suffix.notation === "binary") {

@@ -15,7 +15,7 @@ const MAC =
   /^(?:[0-9a-f]{2}[:-]){5}(?:[0-9a-f]{2})(?:(?:[:-][0-9a-f]{2}){2}|(?:[:-][0-9a-f]{2}){14})?$|^(?:[0-9a-f]{4}\.){2,}[0-9a-f]{4}$/i;
 const DATE = /^\d{4}-\d{2}-\d{2}$/;
 
-/** The formats that the server knows for texts of CRDs; all others say nothing to it. */
+/** The string formats that the real server validates in CRDs. It ignores all others. */
 const CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["date-time", isDateTime],
   ["datetime", isDateTime],
@@ -49,7 +49,7 @@ export function isOfFormat(text: string, format: string): boolean {
   return CHECKS.get(format)?.(text) ?? true;
 }
 
-/** Small letters are fine here. */
+/** A lower-case `t` or `z` is allowed here. */
 function isDateTime(text: string): boolean {
   return parseTime(text.toUpperCase(), "seconds").kind === "parsed";
 }
@@ -67,7 +67,9 @@ function withoutZeros(text: string): string {
 }
 
 /**
- * A pattern of a CRD as one of JavaScript, which is nearly the same. `undefined` for one that JavaScript does not know.
+ * Compiles a CRD's RE2 pattern as a JavaScript one, which is nearly the same. Returns `undefined`
+ * if JavaScript rejects it.
+ *
  * @see https://github.com/google/re2/wiki/Syntax
  */
 export function compilePattern(pattern: string): RegExp | undefined {

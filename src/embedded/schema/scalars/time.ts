@@ -1,13 +1,13 @@
-/** A time as the server writes it back, or why the text is none. */
+/** A normalized time, or the parse error. */
 type ParsedTime =
   | { readonly kind: "parsed"; readonly text: string }
   | { readonly kind: "wrong"; readonly message: string };
 
-/** How many places the seconds have: none for `Time`, six for `MicroTime`. */
+/** `Time` has no fractional digits, and `MicroTime` has six. */
 type TimePrecision = "seconds" | "micros";
 
 interface Reading {
-  /** What is not read yet. */
+  /** The unparsed input. */
   readonly rest: string;
   readonly parts: readonly string[];
   readonly fault: string | undefined;
@@ -17,7 +17,7 @@ interface Element {
   /** Its name in Go's layout, which error texts mention. */
   readonly name: string;
   readonly pattern: RegExp;
-  /** For a number: what it is called and its bounds. */
+  /** The name and bounds of a numeric element. */
   readonly range?: { readonly name: string; readonly min: number; readonly max: number };
 }
 
@@ -59,7 +59,8 @@ const ZONE_HOURS_MAX = 24;
 const MICROS_LENGTH = 7;
 
 /**
- * Reads an RFC 3339 time with the server's error texts, and gives it in UTC without the fraction that the type has no room for.
+ * Parses an RFC 3339 time with Go's error messages, and returns it in UTC at the given precision.
+ *
  * @see https://www.rfc-editor.org/rfc/rfc3339
  */
 export function parseTime(written: string, precision: TimePrecision): ParsedTime {
@@ -98,7 +99,7 @@ function readElement({ rest, parts, fault }: Reading, element: Element): Reading
   };
 }
 
-/** Faults that show only when all is read. */
+/** The errors that Go reports only after parsing every element. */
 function lateFaultOf(parts: readonly string[], rest: string): string | undefined {
   const [zoneHours = 0, zoneMinutes = 0] = zoneOf(parts);
   if (zoneHours > ZONE_HOURS_MAX) return "time zone offset hour out of range";
@@ -131,7 +132,7 @@ function inUtc(parts: readonly string[], precision: TimePrecision): string {
   return precision === "micros" ? `${whole}${micros}Z` : `${whole}Z`;
 }
 
-/** Of the element at a place of the layout; every second one is a separator. */
+/** The number at an index of the layout, in which every second element is a separator. */
 function numberAt(parts: readonly string[], place: number): number {
   return Number(parts[place] ?? 0);
 }

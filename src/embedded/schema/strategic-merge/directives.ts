@@ -3,12 +3,12 @@ import { mapFields } from "../../base/fields.ts";
 import { badRequest, internalError, type StatusError } from "../../base/status-error.ts";
 import { goText, goTypeName } from "../scalars/go-text.ts";
 
-/** Says what is to be done with an object of a patch. */
 export const PATCH_DIRECTIVE = "$patch";
 
 /**
- * A value of a patch for a field that is not there yet: without nulls, and without objects that carry a directive.
- * @returns `undefined` when the value itself is such an object.
+ * Prepares a patch value for a missing field, by dropping nulls and objects with a directive.
+ *
+ * @returns `undefined` if the value itself has a directive.
  */
 export function stripDirectives(value: Json): Json | undefined {
   if (isJsonList(value)) return stripItems(value);
@@ -21,12 +21,14 @@ export function stripItems(items: readonly Json[]): readonly Json[] {
   return items.map((item) => stripDirectives(item)).filter((item) => item !== undefined);
 }
 
-/** A patch that the server cannot carry out. It calls most of these an error of its own: 500 without a reason. */
+/**
+ * A patch that cannot be applied. The real server reports most of these as a 500 without a reason.
+ */
 export function brokenPatch(message: string): StatusError {
   return internalError(message);
 }
 
-/** A directive of a patch that has not the form it must have: 400. */
+/** The 400 error for a malformed directive. */
 export function badDirective(of: string): StatusError {
   return badRequest(`invalid patch format of ${of}`);
 }

@@ -15,7 +15,7 @@ interface Merging {
   readonly merge: (live: JsonObject, patch: JsonObject) => JsonObject;
 }
 
-/** Merges a list of a strategic merge patch into the live one: objects by their key, texts and numbers as a set. */
+/** Merges a list of a strategic merge patch: objects by their merge key, and scalars as a set. */
 export function mergeItems(
   live: readonly Json[],
   patch: readonly Json[],
@@ -53,7 +53,7 @@ function typeOf(value: Json): string {
   return isJsonList(value) ? "slice" : typeof value;
 }
 
-/** Carries out `$patch: delete` and `$patch: replace` of items. */
+/** Applies the `$patch: delete` and `$patch: replace` directives of items. */
 function obeyDirectives(
   live: readonly JsonObject[],
   patch: readonly JsonObject[],
@@ -111,21 +111,23 @@ function mergeObjects(
 
 /** How the items of a merged list are told apart. */
 interface ItemIdentity {
-  /** `undefined` for texts and numbers, which are their own key. */
+  /** `undefined` for scalars, which are their own key. */
   readonly mergeKey: string | undefined;
 }
 
 interface Orders extends ItemIdentity {
   /** Items of the patch in their order, or `$setElementOrder`. */
   readonly patchOrder: readonly Json[];
-  /** Items that were there before. */
+  /** The live items, in their order. */
   readonly serverOrder: readonly Json[];
 }
 
 /**
- * The order of a merged list: items of the patch follow the patch, all others keep their order, and an item that only the server has
- * stays before an item of the patch where it was before it.
- * @see https://github.com/kubernetes/design-proposals-archive/blob/main/cli/preserve-order-in-strategic-merge-patch.md
+ * Orders a merged list. Items in the patch follow the patch's order, and the others keep theirs. A
+ * live-only item stays before a patched item that it preceded.
+ *
+ * @see
+ * https://github.com/kubernetes/design-proposals-archive/blob/main/cli/preserve-order-in-strategic-merge-patch.md
  */
 export function orderItems(merged: readonly Json[], orders: Orders): readonly Json[] {
   const { mergeKey, patchOrder } = orders;
@@ -146,7 +148,7 @@ export function orderItems(merged: readonly Json[], orders: Orders): readonly Js
   return zip(serverItems, patchItems, onServer);
 }
 
-/** @throws {StatusError} when the items of the patch are not in the order that the patch itself asks for. */
+/** @throws {StatusError} if the patch's items contradict its `$setElementOrder`. */
 export function checkOrder(
   patch: readonly Json[],
   wanted: readonly Json[],
@@ -173,7 +175,7 @@ function directiveOf(item: Json | undefined): Json | undefined {
 
 interface Placed {
   readonly item: Json;
-  /** -1 for none. */
+  /** The item's index in the reference order, or -1. */
   readonly place: number;
 }
 
@@ -199,9 +201,12 @@ function zip(
   return [...all, ...serverItems.slice(server).map(({ item }) => item)];
 }
 
-/** Sorts by insertion, and an item without a place goes to the front: the server's way to compare is like that. */
+/**
+ * An insertion sort that moves items without an index to the front, matching the real server's
+ * comparator.
+ */
 function sorted(items: readonly Placed[]): readonly Placed[] {
-  // Where all have a place this comes to the same and takes less long.
+  // If all items have an index, a normal sort gives the same result faster.
   if (items.every(({ place }) => place >= 0)) {
     return items.toSorted((one, other) => one.place - other.place);
   }
@@ -219,11 +224,14 @@ function goesBefore({ place }: Placed, other: Placed | undefined): boolean {
   return place < 0 || before < 0 || place < before;
 }
 
-/** The place of each item of a list by its key, so that finding one does not walk the list. */
+/** Indexes a list's items by key. */
 class ItemPlaces {
   readonly #mergeKey: string | undefined;
   readonly #places = new Map<string, number>();
-  /** The first item that has no key. What stands behind it is never reached. */
+  /**
+   * The first item without a key. The real server's search fails there, so later items are not
+   * indexed.
+   */
   #keyless: Json | undefined;
 
   constructor(list: readonly Json[], mergeKey: string | undefined) {
@@ -238,7 +246,10 @@ class ItemPlaces {
     }
   }
 
-  /** The first place of an item with the same key, or -1. @throws {StatusError} when one on the way has no key. */
+  /**
+   * The index of the first item with the same key, or -1. @throws {StatusError} if the search
+   * reaches an item without a key.
+   */
   of(item: Json): number {
     const place = this.#places.get(canonicalText(keyOf(item, this.#mergeKey)));
     if (place === undefined && this.#keyless !== undefined) keyOf(this.#keyless, this.#mergeKey);
@@ -246,7 +257,7 @@ class ItemPlaces {
   }
 }
 
-/** @throws {StatusError} when an item is no object or has no key. */
+/** @throws {StatusError} if the item is not an object or has no key. */
 function keyOf(item: Json, mergeKey: string | undefined): Json {
   if (mergeKey === undefined) return item;
   if (!isJsonObject(item)) throw badType("map[string]interface {}", item);
@@ -260,9 +271,9 @@ function hasKey(item: Json, mergeKey: string | undefined): boolean {
 }
 
 /**
- * The order of the live items that `$setElementOrder` is weighed against. The server deletes and appends in the memory of the live
- * list and looks at that memory again afterwards: a new item stands where a deleted one made room at its end. So a container that is
- * renamed goes behind those that stay.
+ * The live order that `$setElementOrder` is merged with. The real server deletes and appends within
+ * the live slice's backing array, and then reads the original slice again. A new item therefore
+ * takes the slot that a delete freed at the end, and a renamed container sorts last.
  */
 export function serverOrder(
   live: readonly Json[],
@@ -283,7 +294,10 @@ export function serverOrder(
   });
 }
 
-/** Each delete moves what follows by one place and leaves what lies behind the new end as it was, which is the last one of then. */
+/**
+ * Imitates deleting from a Go slice in place: later items shift down, and the old last item stays
+ * in the backing array.
+ */
 function afterDeletes(
   live: readonly Json[],
   { deleted, mergeKey }: { readonly deleted: readonly string[]; readonly mergeKey: string },
@@ -307,7 +321,7 @@ function afterDeletes(
   return { memory: [...kept, ...behind.toReversed()], length: kept.length };
 }
 
-/** New items go behind the end, as far as there is memory. */
+/** Imitates appending to that slice, within its original length. */
 function afterAdditions(
   memory: readonly Json[],
   begin: number,
@@ -332,7 +346,7 @@ function afterAdditions(
   return filled;
 }
 
-/** Items without a key are alike. */
+/** All items without a key compare as equal. */
 function keyTextOf(item: JsonObject, mergeKey: string): string {
   const key = item[mergeKey];
   return key === undefined ? "" : canonicalText(key);

@@ -22,10 +22,12 @@ const DELETE_ITEMS = "$deleteFromPrimitiveList";
 const ORDER = "$setElementOrder";
 
 /**
- * What a strategic merge patch makes of an object of a built-in kind, before it is decoded.
+ * Applies a strategic merge patch to a built-in object. The result is not decoded yet.
  *
- * @throws {StatusError} 400 for a directive in a wrong form, 500 (as the real server) for what cannot be merged.
- * @see https://github.com/kubernetes/community/blob/master/contributors/devel/sig-api-machinery/strategic-merge-patch.md
+ * @throws {StatusError} 400 for a malformed directive, and like the real server 500 for a patch
+ * that cannot be merged.
+ * @see
+ * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-api-machinery/strategic-merge-patch.md
  */
 export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Schema): JsonObject {
   if (Object.hasOwn(patch, PATCH_DIRECTIVE)) return obeyDirective(patch);
@@ -46,7 +48,7 @@ function obeyDirective(patch: JsonObject): JsonObject {
   throw brokenPatch(`unknown patch type: ${goText(directive ?? null)} in map: ${goText(patch)}`);
 }
 
-/** What `$retainKeys` leaves of the live object. */
+/** Drops the live fields that `$retainKeys` does not list. */
 function retainKeys(live: JsonObject, patch: JsonObject): JsonObject {
   const keys = patch[RETAIN_KEYS];
   if (keys === undefined) return live;
@@ -67,11 +69,11 @@ function retainKeys(live: JsonObject, patch: JsonObject): JsonObject {
 interface Change {
   readonly key: string;
   readonly value: Json;
-  /** Of the object that has the field. */
+  /** The schema of the object that has the field. */
   readonly schema: Schema;
 }
 
-/** Obeys each `$setElementOrder/…`. @returns the fields whose lists are merged by that. */
+/** Applies each `$setElementOrder/…`, and returns the fields that it has merged. */
 function orderLists(
   fields: Map<string, Json>,
   patch: JsonObject,
@@ -129,7 +131,10 @@ function mergedList(
   return stripItems(patch);
 }
 
-/** Takes the values of `$deleteFromPrimitiveList/…` out of a list. Anything but two lists is passed over. */
+/**
+ * Applies `$deleteFromPrimitiveList/…`. Null deletes the field, and other non-list values are
+ * ignored.
+ */
 function deleteItems(fields: Map<string, Json>, { key, value }: Change): void {
   const name = fieldOf(key, DELETE_ITEMS, "primitive list");
   const list = fields.get(name);
@@ -175,7 +180,7 @@ function mergeList(live: readonly Json[], patch: readonly Json[], field: Schema)
   });
 }
 
-/** Besides `retainKeys`, which is obeyed wherever a patch has it. */
+/** Ignores `retainKeys`, which applies wherever a patch uses it. */
 function strategyOf({ patchStrategies }: Schema): string | undefined {
   return patchStrategies.find((each) => each !== "retainKeys");
 }

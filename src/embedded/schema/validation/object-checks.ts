@@ -12,7 +12,7 @@ import { onlyFields } from "../../base/fields.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";
 
-/** With one of these the server does not go on to the CEL rules. */
+/** After one of these errors, the real server skips the CEL rules. */
 const BLOCKING: ReadonlySet<Fault["kind"]> = new Set<Fault["kind"]>([
   "not-supported",
   "required",
@@ -30,9 +30,12 @@ const NOT_CHECKED: Fault = {
 };
 
 /**
- * Checks an object of a custom kind against its schema, in the words and the order of the server; among the fields of an object, whose
- * order is by chance there, in that of the schema. CEL rules (`x-kubernetes-validations`) are not evaluated.
- * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ * Validates a custom object against its schema, with the real server's messages and order. An
+ * object's fields, whose order is random there, follow the schema. CEL rules
+ * (`x-kubernetes-validations`) are not evaluated.
+ *
+ * @see
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 export function checkValues(object: JsonObject, schema: Schema): readonly Fault[] {
   const faults = [
@@ -44,7 +47,7 @@ export function checkValues(object: JsonObject, schema: Schema): readonly Fault[
   return isBlocked ? [...faults, NOT_CHECKED] : faults;
 }
 
-/** Metadata is a type of Go, not of the CRD, so this walks a tree. */
+/** Stops at built-in types such as metadata, so the walk cannot cycle. */
 function hasExpressions(schema: Schema): boolean {
   if (schema.go !== undefined) return false;
   if (listAt(schema.rules, "x-kubernetes-validations").some(isJsonObject)) return true;
@@ -58,7 +61,7 @@ const KIND_DETAIL =
   "may have mixed case, but should otherwise match: a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
   "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
 
-/** Whole objects inside an object need an apiVersion and a kind. Their metadata is not checked. */
+/** Embedded resources need an apiVersion and a kind. Their metadata is not validated. */
 function checkEmbedded(value: Json, schema: Schema, path: string): readonly Fault[] {
   if (schema.go !== undefined) return [];
   const own = isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
@@ -88,7 +91,7 @@ function detailOf(name: "apiVersion" | "kind", value: string): string | undefine
   return value.split("/").length > 2 ? `unexpected GroupVersion string: ${value}` : undefined;
 }
 
-/** Items of sets and keys of the items of maps must differ; each value that repeats is told once. */
+/** Set items and map-list keys must be unique. Each duplicate value is reported once. */
 function checkListKeys(value: Json, schema: Schema, path: string): readonly Fault[] {
   if (schema.go !== undefined) return [];
   const own = isJsonList(value) ? ownFaults(value, schema, path) : [];

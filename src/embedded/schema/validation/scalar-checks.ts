@@ -11,13 +11,14 @@ import { goText, isInteger } from "../scalars/go-text.ts";
 import { compilePattern, isCheckedFormat, isOfFormat } from "../scalars/text-format.ts";
 import type { Schema } from "../schema.ts";
 
-/** Whether a value is of the type that its schema names; at most one fault. */
+/** Checks a value's type, and returns at most one error. */
 export function checkType(value: Json, schema: Schema, path: string): readonly Fault[] {
   const types = schema.type === "int-or-string" ? ["integer", "string"] : [schema.type];
   const found = typeOf(value);
   if (schema.type === "any" || (value === null && schema.isNullable)) return [];
   if (value !== null && isCheckedFormat(schema.format)) {
-    // A list passes for a text with a format, and other types are named by their formats: so does the server.
+    // As on the real server, a list passes for a formatted string, and other values are named by
+    // their format.
     if (typeof value === "string" || isJsonList(value)) return [];
     return [wrongType(path, { expected: schema.format, found: formatOf(value) })];
   }
@@ -43,7 +44,10 @@ function formatOf(value: Json): string {
   return isInteger(value) ? "int64" : "float64";
 }
 
-/** Bounds and steps of a number. For a whole number the server cuts off the fractions of all bounds, and so does this. */
+/**
+ * Checks a number's bounds and `multipleOf`. Like the real server, it truncates fractional bounds
+ * for an integer.
+ */
 export function checkNumber(value: number, { rules }: Schema, path: string): readonly Fault[] {
   const isWhole = isInteger(value);
   const step = boundOf("multipleOf");
@@ -97,7 +101,7 @@ function checkStep(
   return [inBody(path, value, `should be a multiple of ${goText(step)}`)];
 }
 
-/** Length, pattern and format of a text: the first fault of the first two, and that of the format. */
+/** Checks a string. Returns the first length or pattern error, and any format error. */
 export function checkText(text: string, schema: Schema, path: string): readonly Fault[] {
   const isNumber = schema.type === "integer" || schema.type === "number";
   const format = isNumber || isOfFormat(text, schema.format) ? [] : [wrongFormat()];
@@ -115,7 +119,7 @@ function checkShape(text: string, { rules }: Schema, path: string): readonly Fau
   const least = numberAt(rules, "minLength") ?? 0;
   const pattern = textAt(rules, "pattern") ?? "";
   if (length > most) {
-    // It counts characters and says bytes: so does the server.
+    // Like the real server, this counts characters although the message says bytes.
     return [tooManyBytes(path, most)];
   }
   if (length < least) return [inBody(path, text, `should be at least ${least} chars long`)];

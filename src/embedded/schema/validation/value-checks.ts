@@ -13,7 +13,7 @@ import { schemaOfValue } from "../crd-schema.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
 
-/** Checks a value and what is in it. `path` is such as `spec.ports[0]`, empty for the whole object. */
+/** Validates a value recursively. `path` looks like `spec.ports[0]`, and is empty at the root. */
 export function checkValue(value: Json, schema: Schema, path: string): Checked {
   const type = checkType(value, schema, path);
   const choice = checkEnum(value, schema, path);
@@ -86,7 +86,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
   ]);
 }
 
-/** Metadata was read by Go's types; a CRD can only say more of the name. */
+/** Metadata was decoded as a built-in type, so only the CRD's extra constraints on names apply. */
 function checkProperty(value: Json, field: Schema, path: string): Checked {
   if (field.go === undefined) return checkValue(value, field, path);
   if (!isJsonObject(value)) return NOTHING_CHECKED;
@@ -125,16 +125,20 @@ function tooMany(
     : NOTHING_CHECKED;
 }
 
-/** What a check of a value found. */
 interface Checked {
   readonly faults: readonly Fault[];
-  /** How many checks were made: of branches that all fail, the server reports the one that got furthest. */
+  /**
+   * The number of checks made. If all branches fail, the real server reports the one with the most.
+   */
   readonly matches: number;
 }
 
 const NOTHING_CHECKED: Checked = { faults: [], matches: 0 };
 
-/** `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` looks whether a value fits a branch. */
+/**
+ * Checks `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` validates the value against
+ * one branch.
+ */
 function checkBranches(
   rules: JsonObject,
   path: string,
@@ -189,7 +193,7 @@ function checkAllOf(branches: readonly Checked[], path: string): Checked {
   };
 }
 
-/** The faults of the branch in which most was checked; of equals, the first. */
+/** Adds the errors of the branch with the most checks. The first wins a tie. */
 function withBest(branches: readonly Checked[], own: Fault): Checked {
   const best = branches.reduce((found, branch) =>
     branch.matches > found.matches ? branch : found,
@@ -201,7 +205,7 @@ function isPassed(branch: Checked): boolean {
   return branch.faults.length === 0;
 }
 
-/** These faults name their place only in words. */
+/** These errors have their path only in the message. */
 function fault(path: string, words: string): Fault {
   return invalid("<nil>", "", `"${path}" ${words}`);
 }

@@ -15,7 +15,7 @@ export interface Column {
 
 type Cell = Column["cell"];
 
-/** A column as `kubectl get` shows it. Descriptions of built-in kinds are left empty: nobody is shown them. */
+/** Descriptions of built-in columns stay empty, because kubectl does not show them. */
 export function column(name: string, cell: Cell, more: Partial<Column> = {}): Column {
   return { name, type: "string", format: "", description: "", priority: 0, cell, ...more };
 }
@@ -49,12 +49,12 @@ export function ageCell(...steps: readonly string[]): Cell {
   return (object, now) => ageSince(textAt(object, ...steps), now);
 }
 
-/** A value as text where it may be a number or a text, such as a port; `otherwise` when there is none. */
+/** Formats a number or string, such as a port. Returns `otherwise` for anything else. */
 export function scalarText(value: Json | undefined, otherwise: string): string {
   return typeof value === "string" || typeof value === "number" ? String(value) : otherwise;
 }
 
-/** The first `max` texts, and how many there are besides; `otherwise` when there are none. */
+/** Joins the first `max` strings and counts the rest. Returns `otherwise` if there are none. */
 export function someOf(
   texts: readonly string[],
   { max, otherwise }: { max: number; otherwise: string },

@@ -10,7 +10,10 @@ const HOURS: Unit = { ms: HOUR, sign: "h" };
 const DAYS: Unit = { ms: DAY, sign: "d" };
 const YEARS: Unit = { ms: YEAR, sign: "y" };
 
-/** A length of time is shown with the two units of the first row that it is shorter than; the second one only when it is not 0. */
+/**
+ * A duration uses the units of the first row that it is below. A second unit is omitted if its
+ * count is 0.
+ */
 const ROWS: readonly { readonly below: number; readonly units: readonly Unit[] }[] = [
   { below: 2 * MINUTE, units: [SECONDS] },
   { below: 10 * MINUTE, units: [MINUTES, SECONDS] },
@@ -28,7 +31,10 @@ interface Unit {
   readonly sign: string;
 }
 
-/** A length of time in milliseconds as kubectl writes it: `5m32s`, `2d3h`. Clocks may differ by less than two seconds. */
+/**
+ * Formats milliseconds as kubectl does: `5m32s`, `2d3h`. Clock skew of under two seconds shows as
+ * `0s`.
+ */
 export function humanDuration(ms: number): string {
   if (Math.trunc(ms / SECOND) < -1) return "<invalid>";
   if (ms < 0) return "0s";

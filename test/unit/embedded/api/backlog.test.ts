@@ -31,7 +31,7 @@ function answer(
   return fake;
 }
 
-test("many clients that each leave a little unread do not fill the memory together", () => {
+test("many clients with small unread responses share one limit", () => {
   const backlog = openBacklog();
   for (let count = 0; count < 8; count += 1) answer(backlog, { unreadMib: 15 });
   expect(backlog.makeRoom()).toBe(true);
@@ -39,7 +39,7 @@ test("many clients that each leave a little unread do not fill the memory togeth
   expect(backlog.makeRoom()).toBe(false);
 });
 
-test("many clients that each send only a part of a body do not fill it either", () => {
+test("incomplete request bodies count towards the limit", () => {
   const backlog = openBacklog();
   for (let count = 0; count < 50; count += 1) backlog.receive(3 * MIB);
   expect(backlog.makeRoom()).toBe(false);
@@ -47,7 +47,7 @@ test("many clients that each send only a part of a body do not fill it either", 
   expect(backlog.makeRoom()).toBe(true);
 });
 
-test("what was read and who has left no longer counts", () => {
+test("bytes that were read, and removed responses, no longer count", () => {
   const backlog = openBacklog();
   const read = answer(backlog, { unreadMib: 100 });
   backlog.remove(answer(backlog, { unreadMib: 100 }));
@@ -58,7 +58,7 @@ test("what was read and who has left no longer counts", () => {
   expect(backlog.makeRoom()).toBe(true);
 });
 
-test("clients that do not read starve nobody: the largest are cut off as soon as it is too much", () => {
+test("the largest evictable responses are disconnected when the limit is exceeded", () => {
   const backlog = openBacklog();
   const laggards = [30, 70, 20, 40].map((unreadMib) =>
     answer(backlog, { unreadMib, isExpendable: true }),
@@ -67,7 +67,7 @@ test("clients that do not read starve nobody: the largest are cut off as soon as
   expect(laggards.map(({ isCut }) => isCut)).toEqual([false, true, false, false]);
 });
 
-test("nobody is cut off who may not be, and nobody without need", () => {
+test("only evictable responses are disconnected, and only when needed", () => {
   const backlog = openBacklog();
   const answers = [
     answer(backlog, { unreadMib: 120 }),
@@ -79,7 +79,7 @@ test("nobody is cut off who may not be, and nobody without need", () => {
   expect(answers.map(({ isCut }) => isCut)).toEqual([false, true, false]);
 });
 
-test("bytes that many wait for stand in memory once, until the last has let go", () => {
+test("a shared buffer is counted once, until its last holder releases it", () => {
   const backlog = openBacklog();
   const shared = Buffer.alloc(1);
   const [first, second] = [Buffer.alloc(64 * MIB), Buffer.alloc(64 * MIB)];

@@ -4,7 +4,7 @@ import { makeCertificate } from "../../../../src/embedded/api/credentials/certif
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 
-test("a certificate that signs itself, for this machine, for five years", async () => {
+test("creates a self-signed certificate for loopback that lasts five years", async () => {
   const { key, cert } = await makeCertificate(NOW);
   const certificate = new X509Certificate(cert);
   expect(certificate.subjectAltName).toBe(
@@ -19,7 +19,7 @@ test("a certificate that signs itself, for this machine, for five years", async 
   expect(new Date(certificate.validTo).toISOString()).toBe("2031-02-28T12:00:00.000Z");
 });
 
-test("times from 2050 on are written with four digits of the year", async () => {
+test("dates from 2050 on have a four-digit year", async () => {
   const { cert } = await makeCertificate(Date.parse("2049-06-01T00:00:00Z"));
   const { validFrom, validTo } = new X509Certificate(cert);
   expect(`${new Date(validFrom).getUTCFullYear()} ${new Date(validTo).getUTCFullYear()}`).toBe(

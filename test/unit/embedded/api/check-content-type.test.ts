@@ -28,7 +28,7 @@ test.each<[string, string, string]>([
   expect(outcome(sent)).toBe(expected);
 });
 
-test("a delete without a body may say any type", () => {
+test("a delete without a body may have any content type", () => {
   const sent = { verb: "delete" as const, isCustom: false, contentType: "text/plain" };
   expect(outcome({ ...sent, hasBody: false })).toBe("taken");
 });

@@ -25,21 +25,21 @@ function newFolder(): string {
   return mkdtempSync(join(root, "c-"));
 }
 
-test("a second start shows the same certificate and takes the same token", async () => {
+test("a second start reuses the certificate and the token", async () => {
   const folder = newFolder();
   const first = await keepCredentials(folder, NOW);
   expect(await keepCredentials(folder, NOW + DAY_MS)).toEqual(first);
   expect(first.token).toMatch(/^[0-9a-f]{64}$/);
 });
 
-test("only the owner reads the files, and no draft is left behind", async () => {
+test("the files have mode 0600, and temporary files are removed", async () => {
   const folder = newFolder();
-  // Of a process that was killed.
+  // Left by a killed process.
   for (const draft of ["token.new", "tls.key.123.new"]) {
     writeFileSync(join(folder, draft), "half", { mode: 0o644 });
   }
   await keepCredentials(folder, NOW);
-  // With everything in place nothing is written any more.
+  // They are also removed when nothing needs to be written.
   for (const draft of ["tls.crt.99.new", "tls.key.new"]) writeFileSync(join(folder, draft), "half");
   await keepCredentials(folder, NOW);
   const modes = readdirSync(folder).map(
@@ -63,7 +63,7 @@ test.each<[string, (folder: string) => unknown]>([
     async (folder) => writeFileSync(join(folder, "tls.key"), (await makeCertificate(NOW)).key),
   ],
   ["no key at all", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
-])("a certificate that is %s is made anew, the token stays", async (_, damage) => {
+])("a certificate that is %s is replaced, and the token is kept", async (_, damage) => {
   const folder = newFolder();
   const first = await keepCredentials(folder, NOW);
   await damage(folder);
@@ -91,7 +91,7 @@ test("a damaged token is replaced", async () => {
   expect((await keepCredentials(folder, NOW)).token).toMatch(/^[0-9a-f]{64}$/);
 });
 
-test("files of others that only look like drafts stay", async () => {
+test("other files with names like temporary files are kept", async () => {
   const folder = newFolder();
   const others = ["token.1x.new", "token.news", "xtoken.1.new"];
   for (const name of others) writeFileSync(join(folder, name), "");
@@ -99,14 +99,14 @@ test("files of others that only look like drafts stay", async () => {
   expect(readdirSync(folder)).toEqual([...others, "tls.crt", "tls.key", "token"].toSorted());
 });
 
-test("without a folder nothing is kept", async () => {
+test("without a folder nothing is stored", async () => {
   expect((await keepCredentials(undefined, NOW)).token).not.toBe(
     (await keepCredentials(undefined, NOW)).token,
   );
 });
 
 test.each(["token.new", "tls.key.12.new"])(
-  "a folder in the place of the draft %s is a refusal, no defect",
+  "a folder named like the temporary file %s is reported as not writable",
   async (name) => {
     const folder = newFolder();
     mkdirSync(join(folder, name));

@@ -15,7 +15,7 @@ const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefi
 store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
 const resources = openCatalogue(store).resources();
 
-test("a group with its versions", () => {
+test("lists a group with its versions", () => {
   expect(canonicalText(renderGroup("apps", resources))).toBe(
     '{"apiVersion":"v1","kind":"APIGroup","name":"apps","preferredVersion":{"groupVersion":"apps/v1","version":"v1"},"versions":[{"groupVersion":"apps/v1","version":"v1"}]}',
   );
@@ -27,7 +27,7 @@ test("a group with its versions", () => {
   ]);
 });
 
-test("a kind with its parts; the hash is that of the real server", () => {
+test("lists a kind with its subresources and the real server's storage version hash", () => {
   const list = listAt(renderResources({ group: "apps", version: "v1" }, resources), "resources");
   const deployments = list.filter((each) => textAt(each, "name")?.startsWith("deployments"));
   expect(canonicalText(deployments)).toBe(
@@ -35,13 +35,13 @@ test("a kind with its parts; the hash is that of the real server", () => {
   );
 });
 
-test("a kind that is only asked has no hash", () => {
+test("a kind that is never stored has no storage version hash", () => {
   const at = { group: "authorization.k8s.io", version: "v1" };
   const [review] = listAt(renderResources(at, resources), "resources");
   expect(valueAt(review, "storageVersionHash")).toBeUndefined();
 });
 
-test("all in one answer: built-in kinds leave out their group, custom ones do not", () => {
+test("aggregated discovery omits the group of built-in kinds, but not of custom ones", () => {
   const core = renderAggregated("core", resources);
   expect(canonicalText(valueAt(core, "items", 0, "metadata") ?? null)).toBe("{}");
   const groups = listAt(renderAggregated("groups", resources), "items");

@@ -50,7 +50,7 @@ test.each<[string, readonly string[], string]>([
   expect(canonicalText(valueAt(apps, ...SCHEMAS, ...path) ?? null)).toBe(expected);
 });
 
-test("kubectl finds out from a patch that the server validates fields and knows dry runs", () => {
+test("the patch operation advertises field validation and dry runs", () => {
   const path = "/apis/apps/v1/namespaces/{namespace}/deployments/{name}";
   const parameters = listAt(apps, "paths", path, "patch", "parameters");
   const names = parameters.map((each) => valueAt(each, "name"));
@@ -73,7 +73,7 @@ test("a document stays the same until a CRD of its group changes", () => {
   );
 });
 
-test("the document as Protocol Buffers, field for field as the real server writes it", () => {
+test("encodes the document as Protocol Buffers exactly like the real server", () => {
   const document = {
     swagger: "2.0",
     info: { title: "Kubernetes", version: "1.34" },

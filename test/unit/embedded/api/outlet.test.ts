@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A client that takes a piece whenever `read` is called. */
+/** A client that reads one chunk for each call of `read`. */
 function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise<void> } {
   const pieces: Buffer[] = [];
   let taken: (() => void) | undefined;
@@ -28,7 +28,7 @@ function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise
   };
 }
 
-test("a client gets the next piece when it has taken the one before, and all of them in order", async () => {
+test("writes chunks in order, each after the client has read the previous one", async () => {
   const { connection, pieces, read } = client();
   const outlet = new Outlet(connection, openBacklog());
   const [first, second] = [Buffer.alloc(150 * 1024, "a"), Buffer.alloc(1024, "b")];
@@ -44,7 +44,7 @@ test("a client gets the next piece when it has taken the one before, and all of 
   expect(outlet.unreadBytes).toBe(0);
 });
 
-test("bytes that were taken or given up are held no more", async () => {
+test("releases buffers that were read or abandoned", async () => {
   const backlog = openBacklog();
   const held = new Set<Buffer>();
   const watched = {
@@ -67,7 +67,7 @@ test("bytes that were taken or given up are held no more", async () => {
   expect(held.size).toBe(0);
 });
 
-test("what 400 clients leave unread of the same events stands in memory once", () => {
+test("400 slow watches share one copy of the same events", () => {
   const backlog = openBacklog();
   const outlets = Array.from({ length: 400 }, () => new Outlet(client().connection, backlog));
   for (const outlet of outlets) outlet.becomeWatch();
@@ -79,7 +79,7 @@ test("what 400 clients leave unread of the same events stands in memory once", (
   expect(new Set(outlets.map(({ unreadBytes }) => unreadBytes))).toEqual(new Set([10 * MIB]));
 });
 
-test("of clients that do not read, those that watch go when events of their own fill the memory", () => {
+test("slow watches are disconnected when their unshared events exceed the limit", () => {
   const backlog = openBacklog();
   const lists = new Outlet(client().connection, backlog);
   lists.send(Buffer.alloc(40 * MIB));
@@ -94,7 +94,7 @@ test("of clients that do not read, those that watch go when events of their own 
   expect(lists.unreadBytes).toBe(40 * MIB);
 });
 
-test("an answer that nobody has read for ten seconds goes as well, one that is being read stays", async () => {
+test("a response that is unread for ten seconds is evicted, and one that is being read is not", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const backlog = openBacklog();
   const [gone, slow] = [client(), client()];
@@ -111,7 +111,7 @@ test("an answer that nobody has read for ten seconds goes as well, one that is b
   expect([gone.connection.destroyed, slow.connection.destroyed]).toEqual([true, false]);
 });
 
-test("a client that takes a piece every nine seconds does not keep an answer for hours", async () => {
+test("a client that reads one chunk every nine seconds becomes evictable", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const { connection, read } = client();
   const outlet = new Outlet(connection, openBacklog());
@@ -125,7 +125,7 @@ test("a client that takes a piece every nine seconds does not keep an answer for
   expect(seen).toEqual([false, true]);
 });
 
-test("an answer that is written in parts is no slower to take for the time between them", async () => {
+test("time with nothing to send does not count against a client's read rate", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const { connection, read } = client();
   const outlet = new Outlet(connection, openBacklog());

@@ -6,7 +6,7 @@ import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-
 
 const decoder = new ProtobufDecoder(loadKubernetesTypes());
 
-/** As kubectl 1.33 sends them for `kubectl create`, with all zero values that Go writes. */
+/** The bodies that kubectl 1.33 sends for `kubectl create`, including Go's zero values. */
 test.each([
   [
     "configmap b --from-literal=a=b",
@@ -57,17 +57,17 @@ test.each<[string, Buffer, string]>([
     envelope("apps/v1", "ControllerRevision", proto.message(2, proto.text(1, "{"))),
     "unexpected end of JSON input",
   ],
-])("%s is refused", (_, body, message) => {
+])("%s is rejected", (_, body, message) => {
   expect(() => decoder.decode(body)).toThrow(message);
 });
 
-test("a key of a map may be any text", () => {
+test("a map key may be any string", () => {
   const entry = proto.message(2, proto.text(1, "__proto__"), proto.text(2, "x"));
   const { data } = decoder.decode(envelope("v1", "ConfigMap", entry));
   expect(canonicalText(data ?? null)).toBe('{"__proto__":"x"}');
 });
 
-test("a field of a later version is left out", () => {
+test("an unknown field is dropped", () => {
   const body = envelope("v1", "ConfigMap", proto.text(99, "x"));
   expect(canonicalText(decoder.decode(body))).toBe('{"apiVersion":"v1","kind":"ConfigMap"}');
 });
@@ -77,7 +77,10 @@ function envelope(apiVersion: string, kind: string, ...fields: readonly Buffer[]
   return Buffer.concat([POD, typeMeta, proto.message(2, ...fields)]);
 }
 
-/** The zero values that Go writes are for the decoder of objects to drop; here they only hide what counts. */
+/**
+ * Removes Go's zero values, which the object decoder handles and which would clutter the
+ * expectations.
+ */
 function withoutZeros(object: JsonObject): JsonObject {
   const text = JSON.stringify(object, (key, value: unknown) => {
     if (key !== "replicas" && (value === "" || value === 0 || value === false)) return undefined;

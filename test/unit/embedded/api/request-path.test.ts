@@ -55,7 +55,7 @@ test.each([
   ["/api/v1/watch/namespaces/shop/pods/a", "pods ns=shop name=a sub= watch"],
   ["/apis/example.com/v1/widgets", "widgets ns= name= sub="],
   ["/apis/example.com/v1/namespaces/shop/widgets/a/x/y", "widgets ns=shop name=a sub=x/y"],
-])("%s is about objects: %s", (path, expected) => {
+])("%s refers to objects: %s", (path, expected) => {
   expect(brief(parsePath(path, catalogue))).toBe(expected);
 });
 
@@ -84,7 +84,7 @@ test.each([
   ["/api/v1//namespaces/shop/configmaps/a", "status"],
   ["/api/v1/watch", "status"],
   ["/api/v1/__proto__", "status"],
-])("%s is nothing, said as %s", (path, form) => {
+])("%s is a 404 in the form of %s", (path, form) => {
   expect(brief(parsePath(path, catalogue))).toBe(`nothing ${form}`);
 });
 

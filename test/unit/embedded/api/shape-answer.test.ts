@@ -18,7 +18,7 @@ function shapingOf(version: "v1" | "v1beta1", shape: "table" | "metadata-list") 
   return { form, resource, query: new URLSearchParams(), now: 0 };
 }
 
-/** The versions of an answer and of what is in it. */
+/** The API versions of a response and of an object inside it. */
 function versionsOf(answer: JsonObject, inner: readonly (string | number)[]): string {
   return `${textAt(answer, "apiVersion") ?? ""} of ${textAt(answer, ...inner, "apiVersion") ?? ""}`;
 }
@@ -40,7 +40,7 @@ test("only the first event of a watch describes the columns", () => {
   expect(columns).toEqual([3, 0]);
 });
 
-test("an object is refused where a list of metadata is asked for", () => {
+test("a request for a metadata list rejects a single object", () => {
   const object = { kind: "Namespace", apiVersion: "v1", ...SHOP };
   expect(() => shapeAnswer(object, shapingOf("v1", "metadata-list"))).toThrow(
     expect.objectContaining({
@@ -51,7 +51,7 @@ test("an object is refused where a list of metadata is asked for", () => {
   );
 });
 
-test("a watch that asks for lists of metadata is told nothing", () => {
+test("a watch that requests metadata lists gets no event", () => {
   const shaping = shapingOf("v1", "metadata-list");
   expect(shapeEvent(SHOP, { ...shaping, isFirst: true })).toBeUndefined();
 });

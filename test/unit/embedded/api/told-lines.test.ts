@@ -7,7 +7,7 @@ function changeAt(revision: number): Change {
   return { kind: "modified", place, object: {}, before: {}, revision };
 }
 
-test("a change is written once for all watches of one form", () => {
+test("a change is serialized once for all watches with the same format", () => {
   const told = new ToldLines();
   const made: string[] = [];
   const resources = { v1: {}, v2: {} };

@@ -14,7 +14,7 @@ test.each<[string, readonly string[], readonly string[]]>([
   expect(warningHeaders(warnings)).toEqual(expected);
 });
 
-test("very long ones are cut, very many are left out", () => {
+test("truncates long warnings, and drops those beyond the total limit", () => {
   expect(warningHeaders(["a".repeat(5000)])).toEqual([`299 - "${"a".repeat(256)}"`]);
   expect(
     warningHeaders(Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(300, "x"))),

@@ -47,7 +47,7 @@ function outcome(query: string): string {
   }
 }
 
-/** The parts of a 422 in few words. */
+/** Abbreviates the causes of a 422. */
 function shortened(message: string): string {
   const parts = [
     ["sendInitialEvents requires setting resourceVersionMatch", "requires NotOlderThan"],

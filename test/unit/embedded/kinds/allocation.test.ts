@@ -20,7 +20,7 @@ describe("a Service", () => {
     expect(prepared(write("v1 Service", { spec }))["spec"]).toMatchObject(expected);
   });
 
-  test("gets an address that no other has", () => {
+  test("gets a unique cluster IP", () => {
     const world = openWorld();
     const given = ["a", "b", "c", "d"].map((name) => {
       const service = storeNew(write("v1 Service", { spec: { ports } }, name), world);
@@ -30,7 +30,7 @@ describe("a Service", () => {
     expect(given.every((each) => /^10\.0\.0\.\d+$/.test(each))).toBe(true);
   });
 
-  test("cannot have what another has", () => {
+  test("cannot use another Service's cluster IP or node port", () => {
     const world = openWorld();
     const spec = {
       type: "NodePort",
@@ -47,7 +47,7 @@ describe("a Service", () => {
     expect(faultsOf(write("v1 Service", { spec }, "a"), world)).toEqual([]);
   });
 
-  test("shares the port on the nodes between protocols", () => {
+  test("shares a node port between protocols", () => {
     const two = [
       { port: 53, name: "a" },
       { port: 53, name: "b", protocol: "UDP" },
@@ -73,14 +73,14 @@ describe("a Service", () => {
     expect(changed(live, { spec: change })["spec"]).toMatchObject(expected);
   });
 
-  test("loses its ports on the nodes with its type", () => {
+  test("loses its node ports when its type changes", () => {
     const live = prepared(write("v1 Service", { spec: { type: "NodePort", ports } }));
     const spec = objectAt(changed(live, { spec: { type: "ClusterIP" } }), "spec");
     expect(spec).not.toHaveProperty("externalTrafficPolicy");
     expect(spec?.["ports"]).toEqual([{ port: 80, protocol: "TCP", targetPort: 80 }]);
   });
 
-  test("keeps the port on the nodes with the name of the port", () => {
+  test("keeps a node port while the port's name is unchanged", () => {
     const live = prepared(
       write("v1 Service", { spec: { type: "NodePort", ports: [{ name: "http", port: 80 }] } }),
     );
@@ -91,7 +91,7 @@ describe("a Service", () => {
     expect(valueAt(renamed, "spec", "ports", 0, "nodePort")).not.toBe(given);
   });
 
-  test("shares no port on the nodes that comes with a change", () => {
+  test("does not share node ports that an update allocates", () => {
     const live = prepared(write("v1 Service", { spec: { ports } }));
     const two = [
       { port: 53, name: "a" },
@@ -102,7 +102,7 @@ describe("a Service", () => {
     expect(a).not.toBe(b);
   });
 
-  test("that asks for the same port on the nodes twice is a failure of the server", () => {
+  test("gets an internal error for a duplicate node port", () => {
     const live = prepared(write("v1 Service", { spec: { type: "NodePort", ports } }));
     const two = ["a", "b"].map((name, index) => ({ port: 80 + index, name, nodePort: 30_500 }));
     expect(() => changed(live, { spec: { ports: two } })).toThrow(
@@ -110,7 +110,7 @@ describe("a Service", () => {
     );
   });
 
-  test("whose balancer had no ports on the nodes loses those of its own with its type", () => {
+  test("loses explicit node ports when it stops being a LoadBalancer without allocation", () => {
     const own = { name: "a", port: 80, nodePort: 30_500 };
     const spec = { type: "LoadBalancer", allocateLoadBalancerNodePorts: false, ports: [own] };
     const live = prepared(write("v1 Service", { spec }));

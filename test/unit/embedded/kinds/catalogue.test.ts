@@ -91,7 +91,7 @@ describe("the built-in kinds", () => {
 });
 
 describe("the kinds of CRDs", () => {
-  test("are served once they are established, and no longer than their CRD lives", () => {
+  test("are served from when their CRD is established until it is deleted", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     const catalogue = openCatalogue(store);
     const place = { ...CRDS, name: "foos.a.b" };
@@ -103,7 +103,7 @@ describe("the kinds of CRDs", () => {
     expect([before, during, served(catalogue)]).toEqual([[], ["foos.v1.a.b"], []]);
   });
 
-  test("are there from the start when the store has them", () => {
+  test("are served at start-up if the store has their CRD", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
     expect(served(openCatalogue(store))).toEqual(["foos.v1.a.b"]);
@@ -117,7 +117,7 @@ describe("the kinds of CRDs", () => {
     expect(served(openCatalogue(store))).toEqual(["zs.v1.z.b", "zs.v1beta1.z.b", "as.v1beta1.a.b"]);
   });
 
-  test("have the subresources and the paths of scale that their version says", () => {
+  test("have the subresources and scale paths of their version", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     const scale = { specReplicasPath: ".spec.count", statusReplicasPath: ".status.count" };
     const versions = [{ name: "v1", subresources: { status: {}, scale } }];

@@ -5,13 +5,13 @@ import { customStrategy } from "../../../../src/embedded/kinds/custom-resources.
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
 import { openWorld } from "../requests/open-world.ts";
 
-/** Shorter than the real one, for what takes as long as it may. */
+/** A short time limit, for the cases that run into it. */
 const SHORT_MS = 100;
 
 const SLOW =
   "504 the embedded cluster gave up: this object, or a schema with such patterns or defaults, takes it too long";
 
-/** What becomes of an object whose `spec` has this schema. */
+/** The result of defaulting and validating an object whose `spec` has this schema. */
 function brief(spec: JsonObject, value: Json, timeMsMax: number | undefined): string {
   const schema = schemaOfCrd({ type: "object", properties: { spec } });
   const kind = { group: "x.io", version: "v1", kind: "X", isNamespaced: true, hasStatus: false };
@@ -30,8 +30,8 @@ const PATTERN = { type: "string", pattern: "^(a|a)*$" };
 test.each([
   ["aaa", undefined, '{"spec":"aaa"}'],
   ["ab", undefined, "faults"],
-  // JavaScript tries 2^60 ways, Go reads the text once.
+  // JavaScript backtracks 2^60 times, where Go takes linear time.
   [`${"a".repeat(60)}!`, SHORT_MS, SLOW],
-])("a pattern with %s does not hold up everybody", (value, timeMsMax, expected) => {
+])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {
   expect(brief(PATTERN, value, timeMsMax)).toBe(expected);
 });

@@ -12,7 +12,7 @@ import { checkMetadata } from "../../../../src/embedded/requests/metadata/metada
 import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
 import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 
-/** A world without controllers whose clock stands still and whose random texts count up. */
+/** A cluster context without controllers, with a fixed clock and sequential random strings. */
 export function openWorld(): World {
   const store = openStore({ folder: undefined, historyMax: 100 });
   let count = 0;
@@ -28,17 +28,17 @@ export function openWorld(): World {
   };
 }
 
-/** For what stores nothing: reading the tables takes time. */
+/** Shared by tests that store nothing, because loading the data files is slow. */
 const EMPTY = openWorld();
 
-/** An object by its `apiVersion`, kind and name, in the namespace `shop` where it lies in one. */
+/** Builds an object in the namespace `shop`. `kind` looks like `apps/v1 Deployment`. */
 export function write(kind: string, parts: JsonObject = {}, name = "x"): JsonObject {
   const [apiVersion = "", only = ""] = kind.split(" ");
   const metadata = { name, namespace: "shop", uid: "uid", ...objectAt(parts, "metadata") };
   return { apiVersion, kind: only, ...parts, metadata };
 }
 
-/** The object as it is after its defaults. */
+/** The object with its defaults applied. */
 export function defaulted(object: JsonObject): JsonObject {
   const resource = resourceOf(object, EMPTY);
   return resource.strategy.setDefaults(decodeObject(object, resource.schema).object);
@@ -51,7 +51,7 @@ export function prepared(object: JsonObject, world: World = EMPTY): JsonObject {
   return strategy.setDefaults(strategy.prepareCreate(filled, world));
 }
 
-/** Stores an object as a create would, without looking for faults. */
+/** Stores an object as a create would, without validation. */
 export function storeNew(object: JsonObject, world: World): JsonObject {
   const resource = resourceOf(object, world);
   const { metadata } = prepared(object, world);
@@ -60,7 +60,7 @@ export function storeNew(object: JsonObject, world: World): JsonObject {
   return world.store.put({ ...resource, namespace, name }, prepared(object, world));
 }
 
-/** The faults of a new object, one line each, long explanations of syntax cut off. */
+/** The validation errors of a new object, one line each, with long syntax explanations removed. */
 export function faultsOf(object: JsonObject, world: World = EMPTY): string[] {
   const resource = resourceOf(object, world);
   const whole = prepared(object, world);
@@ -72,7 +72,7 @@ export function faultsOf(object: JsonObject, world: World = EMPTY): string[] {
   ].map(line);
 }
 
-/** The faults of a change, where `next` has only what changes. */
+/** The validation errors of an update. `next` is a merge patch. */
 export function changeFaults(object: JsonObject, next: JsonObject): string[] {
   const live = prepared(object);
   const { strategy } = resourceOf(object, EMPTY);
@@ -80,12 +80,12 @@ export function changeFaults(object: JsonObject, next: JsonObject): string[] {
   return [...strategy.validate(whole, EMPTY), ...strategy.validateUpdate(whole, live)].map(line);
 }
 
-/** What a write of an object is warned of. @param live - `undefined` for a create. */
+/** The warnings for a write. `live` is `undefined` for a create. */
 export function warningsOfWrite(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   return resourceOf(next, EMPTY).strategy.warn?.(next, live) ?? [];
 }
 
-/** An object after a change, as it would be stored. @param next - What changes, as a merge patch. */
+/** The object as it would be stored after the merge patch `next`. */
 export function changed(live: JsonObject, next: JsonObject): JsonObject {
   const { schema, strategy } = resourceOf(live, EMPTY);
   const filled = strategy.setDefaults(decodeObject(merged(live, next), schema).object);
@@ -112,7 +112,7 @@ function partsOf(apiVersion: string): readonly [string, string] {
   return second === undefined ? ["", first] : [first, second];
 }
 
-/** As a merge patch. */
+/** Applies a merge patch. */
 function merged(value: JsonObject, patch: JsonObject): JsonObject {
   const rest = Object.entries(value).filter(([key]) => patch[key] !== null);
   const changes = Object.entries(patch).flatMap(([key, change]): [string, Json][] => {

@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/object/json.ts";
 import { defaulted, write } from "./kind-bench.ts";
 
-/** Kind, what is written, where to look, and what stands there. */
+/** The kind, the input, a field path, and the expected value there. */
 type Row = readonly [string, JsonObject, readonly Step[], Json | undefined];
 
 describe("defaults by kind", () => {
@@ -176,7 +176,7 @@ describe("defaults by kind", () => {
     },
   );
 
-  test("are filled once: what is filled is left alone", () => {
+  test("are idempotent", () => {
     for (const [kind, parts] of rows) {
       const once = defaulted(write(kind, parts));
       expect(defaulted(once)).toEqual(once);

@@ -12,7 +12,7 @@ function containerIn(spec: JsonObject, kind = "v1 Pod"): JsonObject[string] | un
 }
 
 describe("defaults of a pod", () => {
-  test("are those of the server", () => {
+  test("match the real server's", () => {
     expect(defaulted(write("v1 Pod", { spec: { containers: [CONTAINER] } }))["spec"]).toEqual({
       containers: [
         {
@@ -49,7 +49,7 @@ describe("defaults of a pod", () => {
     expect(valueAt(container, "imagePullPolicy")).toBe(policy);
   });
 
-  test("request what they are limited to; templates do not", () => {
+  test("set requests to the limits, but not in templates", () => {
     const resources = { limits: { cpu: "1500m", memory: "1024Mi" }, requests: { cpu: "0.0001" } };
     const spec = { containers: [{ ...CONTAINER, resources }] };
     expect(valueAt(containerIn(spec), "resources")).toEqual({
@@ -62,7 +62,7 @@ describe("defaults of a pod", () => {
     });
   });
 
-  test("open ports of the host in its network; templates do not", () => {
+  test("set host ports with hostNetwork, but not in templates", () => {
     const spec = {
       hostNetwork: true,
       containers: [{ ...CONTAINER, ports: [{ containerPort: 80 }] }],
@@ -72,7 +72,7 @@ describe("defaults of a pod", () => {
     expect(valueAt(containerIn(spec, "apps/v1 Deployment"), "ports")).toEqual([port]);
   });
 
-  test("request as a whole what their containers request, else their own limit", () => {
+  test("set pod-level requests to the containers' total, or else to the limit", () => {
     const containers = [
       { name: "a", resources: { requests: { cpu: "100m" } } },
       { name: "b", resources: { limits: { cpu: "200m", memory: "10Mi" } } },
@@ -92,7 +92,7 @@ describe("defaults of a pod", () => {
   test.each([
     ["v1 Pod", { serviceAccount: "a" }, "a a"],
     ["v1 Pod", { serviceAccount: "a", serviceAccountName: "b" }, "b b"],
-  ])("%s: the old name of the service account follows the new one", (kind, spec, names) => {
+  ])("%s: serviceAccount follows serviceAccountName", (kind, spec, names) => {
     const object = defaulted(write(kind, { spec }));
     const fields = ["serviceAccountName", "serviceAccount"];
     expect(fields.map((field) => textAt(object, "spec", field)).join(" ")).toBe(names);

@@ -48,7 +48,7 @@ describe("a new pod", () => {
     expect(status).toEqual({ phase: "Pending", qosClass: "BestEffort" });
   });
 
-  test("gets no token when it or its account wants none", () => {
+  test("gets no token if it or its service account disables automounting", () => {
     const world = openWorld();
     storeNew(
       write(
@@ -85,7 +85,7 @@ describe("a new pod", () => {
       { runtimeClassName: "nope" },
       'pods "x" is forbidden: pod rejected: RuntimeClass "nope" not found',
     ],
-  ])("with %j is turned away", (spec, message) => {
+  ])("with %j is rejected", (spec, message) => {
     expect(() => prepared(pod(spec))).toThrow(message);
   });
 
@@ -108,7 +108,7 @@ describe("a new pod", () => {
     [[{ limits: { cpu: "1", memory: "1Gi" } }, { limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { "ephemeral-storage": "1" } }], "BestEffort"],
-  ])("whose containers ask for %j is %s", (resources, quality) => {
+  ])("with the container resources %j is %s", (resources, quality) => {
     const containers = resources.map((each, index) => ({
       name: `c${index}`,
       image: "a",
@@ -117,7 +117,7 @@ describe("a new pod", () => {
     expect(valueAt(prepared(pod({ containers })), "status", "qosClass")).toBe(quality);
   });
 
-  test("keeps what admission gave it when an update leaves it out", () => {
+  test("keeps the fields set by admission when an update omits them", () => {
     const live = prepared(pod());
     const next = changed(live, { spec: { priority: null, preemptionPolicy: null } });
     expect(valueAt(next, "spec")).toMatchObject({

@@ -10,8 +10,8 @@ import {
 import { changeFaults, faultsOf, write } from "./kind-bench.ts";
 
 /**
- * What kube-apiserver 1.34 said about bad objects and bad changes, recorded with `dryRun=All`. Explanations of syntax are cut, and
- * so are the differences between Go structs that it shows. Of a change, `faults` are those of the merge patch.
+ * Validation errors recorded from kube-apiserver 1.34 with `dryRun=All`. Syntax explanations and
+ * diffs of Go structs are removed. For an update, `faults` are the errors of its merge patch.
  */
 function recorded(file: string): readonly JsonObject[] {
   const lines = readFileSync(new URL(file, import.meta.url), "utf8")
@@ -24,7 +24,7 @@ function brief(row: JsonObject): string {
   return JSON.stringify(row["change"] ?? row["parts"]).slice(0, 120);
 }
 
-describe("what the server said about new objects", () => {
+describe("create errors match the real server's", () => {
   const rows = recorded("recorded-faults.jsonl");
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 
@@ -39,7 +39,7 @@ describe("what the server said about new objects", () => {
   });
 });
 
-describe("what the server said about changes", () => {
+describe("update errors match the real server's", () => {
   const rows = recorded("recorded-changes.jsonl");
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 

@@ -4,7 +4,7 @@ import { quantityNanos } from "../../../../src/embedded/kinds/model/quantity.ts"
 import { isWithinRange } from "../../../../src/embedded/kinds/network/network-policy-checks.ts";
 import { compareVersions } from "../../../../src/embedded/kinds/version-order.ts";
 
-test("versions are ordered as discovery gives them", () => {
+test("versions are ordered as in discovery", () => {
   const versions = ["v1alpha1", "foo", "v2beta1", "v10", "v1", "v2", "v1beta2", "v11alpha2"];
   expect(versions.toSorted(compareVersions)).toEqual([
     "v10",
@@ -38,7 +38,7 @@ test.each([
   ["11.0.0.0/16", "10.0.0.0/8", false],
   ["fe80::/64", "10.0.0.0/8", false],
   ["2001:db8:1::/64", "2001:db8::/32", true],
-])("%s lies in %s: %s", (part, range, isWithin) => {
+])("%s is within %s: %s", (part, range, isWithin) => {
   expect(isWithinRange(part, range)).toBe(isWithin);
 });
 
@@ -53,6 +53,6 @@ test.each([
   expect(scheduleFault(schedule)).toBe(fault);
 });
 
-test("a long duration of digits is read once, not once for each digit", () => {
+test("a very long duration is rejected without backtracking", () => {
   expect(scheduleFault(`@every ${"1".repeat(1_000_000)}`)).toContain("invalid duration");
 });

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { sharingTime, withinTime } from "../../../../src/embedded/kinds/model/time-limit.ts";
 
-/** What never ends by itself within the time that it is given. */
 function endless(): never {
   for (;;);
 }
@@ -15,7 +14,7 @@ function outcomeOf(run: () => unknown): string {
   }
 }
 
-test("what takes too long is broken off, what is done in time and what it throws come through", () => {
+test("slow work times out, and results and errors of fast work pass through", () => {
   expect(outcomeOf(() => withinTime(endless, 20))).toBe("504");
   expect(outcomeOf(() => withinTime(() => "done"))).toBe("done");
   expect(
@@ -27,14 +26,14 @@ test("what takes too long is broken off, what is done in time and what it throws
   ).toBe("RangeError: own");
 });
 
-test("the parts of one request have the time of one together", () => {
+test("the steps of one request share one time limit", () => {
   const parts = [endless, endless, () => "done"];
   const outcomes = sharingTime(() => parts.map((part) => outcomeOf(() => withinTime(part))), 100);
   expect(outcomes).toEqual(["504", "504", "504"]);
   expect(withinTime(() => "the next request has its own")).toBe("the next request has its own");
 });
 
-test("a part within a part is broken off with it", () => {
+test("a nested call uses the outer time limit", () => {
   expect(outcomeOf(() => withinTime(() => withinTime(endless), 20))).toBe("504");
   expect(outcomeOf(() => withinTime(() => withinTime(() => "inner"), 20))).toBe("inner");
 });

@@ -33,7 +33,7 @@ test.each<[JsonObject, string]>([
   expect(podWarnings(spec, "spec")).toEqual([warning]);
 });
 
-test("each pair of equal ports is named", () => {
+test("each pair of duplicate ports gets a warning", () => {
   const ports = [{ containerPort: 80 }];
   const containers = ["a", "b", "c"].map((name) => ({ name, ports }));
   const other = { name: "d", ports: [{ containerPort: 80, protocol: "UDP" }] };
@@ -44,7 +44,7 @@ test("each pair of equal ports is named", () => {
   ]);
 });
 
-test("a Deployment is warned of its template when anything but labels changes", () => {
+test("a Deployment gets template warnings when anything but its labels changes", () => {
   const selector = { matchLabels: { app: "x" } };
   const template = { metadata: { labels: { app: "x" } }, spec: { containers: [TWICE] } };
   const live = prepared(write("apps/v1 Deployment", { spec: { selector, template } }));

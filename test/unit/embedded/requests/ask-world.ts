@@ -14,7 +14,7 @@ type Asked = Pick<ObjectCall, "verb"> &
     readonly body?: JsonObject;
   };
 
-/** What a world answers. @throws {StatusError} when it refuses. */
+/** Sends a request to a cluster context. @throws {StatusError} */
 export function askWorld(world: World, asked: Asked): ObjectAnswer {
   const { verb, plural, name = "", subresource = "", query = "", body } = asked;
   const resource = world.catalogue.find({ group: "", version: "v1", plural });

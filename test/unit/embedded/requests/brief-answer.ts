@@ -8,21 +8,23 @@ import {
   textAt,
 } from "../../../../src/core/object/json.ts";
 
-/** What a server answers: the code of its response, its body and its warnings. */
 export interface Answer {
   readonly code: number;
   readonly body: Json;
   readonly warnings: readonly string[];
 }
 
-/** Longer lines are cut. */
+/** Longer lines are truncated. */
 const LINE_MAX = 240;
-/** What differs from server to server. */
+/** The metadata that differs between servers. */
 const OWN_METADATA = new Set(["uid", "creationTimestamp", "namespace", "resourceVersion"]);
-/** Kinds whose state the controllers of the real server change meanwhile. */
+/** The kinds that the real server's controllers modify during a recording. */
 const LIVELY = new Set(["Deployment", "Pod"]);
 
-/** An answer in one line, without what differs from server to server, and its warnings in a line each. */
+/**
+ * Summarizes a response in one line without server-specific values, followed by a line for each
+ * warning.
+ */
 export function briefAnswer({ code, body, warnings }: Answer): readonly string[] {
   const isRefusal = textAt(body, "status") === "Failure";
   const text = isRefusal ? refusalText(body) : JSON.stringify(bare(body, []));
@@ -66,7 +68,7 @@ function bareMember(key: string, value: Json, path: readonly string[]): Json {
   return annotations ?? bare(value, [...path, key]);
 }
 
-/** Each entry in one text; those of the real server's controllers are left out. */
+/** One string per managedFields entry, without those of the real server's controllers. */
 function managersOf(value: Json): Json {
   return listAt(value)
     .filter(isJsonObject)

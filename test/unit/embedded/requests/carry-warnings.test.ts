@@ -4,12 +4,12 @@ import { carryWarnings } from "../../../../src/embedded/requests/call/object-cal
 import { askWorld } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
-test("warnings come first in an answer", () => {
+test("earlier warnings come first in a result", () => {
   const answer = carryWarnings(["a"], () => ({ code: 200, warnings: ["b"] }));
   expect(answer).toEqual({ code: 200, warnings: ["a", "b"] });
 });
 
-test("a refusal keeps what it says and is warned of as well", () => {
+test("an API error keeps its details and gains the earlier warnings", () => {
   const refusal = new StatusError(422, { reason: "Invalid", message: "m", details: { name: "x" } });
   const { code, reason, message, details, warnings } = refused(() =>
     carryWarnings(["a"], () => {
@@ -25,7 +25,7 @@ test("a refusal keeps what it says and is warned of as well", () => {
   });
 });
 
-test("what is no refusal passes as it is", () => {
+test("an internal error passes through unchanged", () => {
   expect(() =>
     carryWarnings(["a"], () => {
       throw new TypeError("defect");
@@ -33,7 +33,7 @@ test("what is no refusal passes as it is", () => {
   ).toThrow(new TypeError("defect"));
 });
 
-test("unknown fields and deprecated kinds are told of when the object is refused, too", () => {
+test("a rejected object still gets warnings about unknown fields and a deprecated kind", () => {
   const body = {
     apiVersion: "v1",
     kind: "Endpoints",

@@ -10,7 +10,7 @@ interface Pod {
   readonly metadata?: JsonObject;
 }
 
-/** What is said of the pods of a ReplicaSet that should have three. */
+/** A disruption budget for a ReplicaSet of three pods. */
 interface Budget {
   readonly spec?: JsonObject;
   readonly allowed?: number;
@@ -39,7 +39,7 @@ function budget(name: string, { spec = {}, allowed = 1, seen = 1 }: Budget): Jso
   };
 }
 
-/** `429 needs …`, or `goes`. */
+/** The eviction's error, such as `429 needs …`, or `goes` if it is allowed. */
 function fateOf(
   asked: Pod,
   { budgets, others }: { budgets: readonly Budget[]; others: readonly Pod[] },

@@ -4,7 +4,7 @@ import type { World } from "../../../../src/embedded/kinds/model/resource.ts";
 import { askWorld } from "./ask-world.ts";
 import { openWorld } from "./open-world.ts";
 
-/** A pod that runs on a node. */
+/** A cluster context with one scheduled pod. */
 function worldWithPod(spec: JsonObject): World {
   const world = openWorld();
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } };
@@ -20,7 +20,10 @@ function worldWithPod(spec: JsonObject): World {
   return world;
 }
 
-/** When the pod is to end, as seconds after the world's start where that is soon, and the seconds it is given. */
+/**
+ * Deletes the pod. Returns its deletion timestamp, shortened to seconds if it is near the start,
+ * and its grace period.
+ */
 function deletePod(world: World, query: string): string {
   const { body } = askWorld(world, { verb: "delete", plural: "pods", name: "web", query });
   const end = textAt(body, "metadata", "deletionTimestamp") ?? "";
@@ -48,7 +51,7 @@ test.each([
   { spec: { terminationGracePeriodSeconds: 1e15 }, query: "" },
   { spec: {}, query: "gracePeriodSeconds=1000000000000000" },
 ])(
-  "a pod with more time than a date can hold ends in the year 9999, or when it must: $spec $query",
+  "a huge grace period is capped at the year 9999, and can still be shortened: $spec $query",
   ({ spec, query }) => {
     const world = worldWithPod(spec);
     expect(deletePod(world, query)).toBe("9999-12-31T23:59:59Z 1000000000000000");

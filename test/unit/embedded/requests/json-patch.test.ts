@@ -12,11 +12,11 @@ function copies(count: number): Parameters<typeof jsonPatch>[1] {
   }));
 }
 
-test("refuses copies of copies before they fill the memory", () => {
+test("rejects nested copies before they exhaust memory", () => {
   expect(() => jsonPatch({ a: { text: "x".repeat(1_000) } }, copies(40))).toThrow(PatchFailure);
 });
 
-test("refuses copies that are many together, however few each of them copies", () => {
+test("rejects many small copies that together exceed the limit", () => {
   const few = Array.from({ length: 999 }, () => 1);
   const copied = Array.from({ length: 600 }, (_, index) =>
     operation("copy", `/c${index}`, { from: "/a" }),
@@ -25,7 +25,7 @@ test("refuses copies that are many together, however few each of them copies", (
   expect(() => jsonPatch({ a: few }, copied.slice(0, 499))).not.toThrow();
 });
 
-test("refuses what is nested too deeply", () => {
+test("rejects excessive nesting", () => {
   const deep = `/a${"/a".repeat(1_000)}`;
   const add = { op: "add", path: deep, from: undefined, value: 1 };
   expect(() => jsonPatch({}, [add])).toThrow(PatchFailure);
@@ -37,7 +37,7 @@ test("refuses what is nested too deeply", () => {
   ).toThrow(PatchFailure);
 });
 
-test("keeps keys that JavaScript has other plans for", () => {
+test("treats __proto__ and constructor as ordinary keys", () => {
   const patched = jsonPatch(Object.fromEntries([["__proto__", { a: 1 }]]), [
     { op: "add", path: "/__proto__/b", from: undefined, value: 2 },
     { op: "copy", path: "/constructor", from: "/__proto__", value: undefined },
@@ -99,11 +99,11 @@ test.each([
     { l: Array.from({ length: 700_000 }, () => 0) },
     many(() => operation("add", "/l/0", { value: 1 })),
   ],
-])("refuses what takes too long: %s", (_, document, operations) => {
+])("rejects a patch over the work limit: %s", (_, document, operations) => {
   expect(() => jsonPatch(document, operations)).toThrow(PatchFailure);
 });
 
-test("leaves the document and the patch as they were", () => {
+test("does not modify the document or the patch", () => {
   const document = { a: { b: [1, { c: 2 }] }, d: { e: 3 } };
   const value = { x: { y: 1 } };
   const before = JSON.stringify([document, value]);
@@ -117,7 +117,7 @@ test("leaves the document and the patch as they were", () => {
   expect(JSON.stringify([document, value])).toBe(before);
 });
 
-test("what was copied and its copy are changed apart, also where both were changed before", () => {
+test("a copy and its source change independently, even after earlier changes", () => {
   const patched = jsonPatch({ a: { x: [{ n: 1 }] } }, [
     operation("replace", "/a/x/0/n", { value: 2 }),
     operation("copy", "/b", { from: "/a" }),

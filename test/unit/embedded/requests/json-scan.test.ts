@@ -19,17 +19,17 @@ test.each([
   [String.raw`"\u12G4"`, String.raw`invalid character 'G' in \u hexadecimal character escape`],
   ["é", "invalid character 'Ã' looking for beginning of value"],
   ["[".repeat(1_001), "exceeded max depth"],
-] as const)("says as Go does what is wrong with %s", (text, wrong) => {
+] as const)("reports Go's error message for %s", (text, wrong) => {
   expect(scanJson(text, { withOffsets: false }).wrong).toBe(wrong);
 });
 
-test("finds repeated keys wherever they stand, each once", () => {
+test("reports each duplicate key once, at any depth", () => {
   const text = '{"a":1,"b":[{"c":1,"c":2,"c":3}],"a":2,"":{"x":1,"x":1},"a":{"y":1}}';
   const { duplicates } = scanJson(text, { withOffsets: false });
   expect([...duplicates.keys()]).toEqual(["b[0].c", "a", ".x"]);
 });
 
-test("tells where each field first stands", () => {
+test("reports the offset of each field's first occurrence", () => {
   const { offsets } = scanJson('{"a":{"b":1},"c":[{"d":2}]}', { withOffsets: true });
   expect([...offsets]).toEqual([
     ["a", 5],

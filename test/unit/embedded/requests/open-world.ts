@@ -7,7 +7,10 @@ import { openStore } from "../../../../src/embedded/store/memory-store.ts";
 const CRDS = new URL("talk-crds.json", import.meta.url);
 const START = Date.parse("2026-01-01T00:00:00Z");
 
-/** A cluster without controllers: the namespaces `shop` and `default`, and the CRDs of the talks. Its clock stands still. */
+/**
+ * A cluster without controllers and with a fixed clock. It has the namespaces `shop` and `default`,
+ * and the CRDs of the transcripts.
+ */
 export function openWorld(): World {
   const store = openStore({ folder: undefined, historyMax: 1_000 });
   let count = 0;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { StatusError } from "../../../../src/embedded/base/status-error.ts";
 import { parseYamlBody } from "../../../../src/embedded/requests/body/parsed-body.ts";
 
-/** `2 keys, repeats: …`, or what is wrong. */
+/** The parsed value and its duplicate keys, or the error. */
 function brief(text: string): string {
   try {
     const parsed = parseYamlBody(text);
@@ -31,11 +31,11 @@ test.each([
     `a: &a ${"x".repeat(1_000_000)}\nb: [${"*a, ".repeat(900)}]\n`,
     "500 etcdserver: request is too large",
   ],
-])("a YAML body of very many %s is refused before it is worked on", (_, text, expected) => {
+])("a YAML body with too many %s is rejected early", (_, text, expected) => {
   expect(brief(text)).toBe(expected);
 });
 
-test("a body that is JSON is read as such, however many keys it has", () => {
+test("a JSON body is not subject to the YAML token limit", () => {
   const data = Object.fromEntries(Array.from({ length: 150_000 }, (_, key) => [`k${key}`, "v"]));
   expect(brief(JSON.stringify({ kind: "ConfigMap", data }))).toMatch(/^\{"kind":"ConfigMap","data/);
 });
@@ -55,6 +55,6 @@ test.each([
   ['{"<<": {"a": 1}}', '{"<<":{"a":1}}'],
   ['{"__proto__": 1}', '{"__proto__":1}'],
   ["", "null"],
-])("%s is read as %s, JSON or not", (text, expected) => {
+])("%s is parsed as %s", (text, expected) => {
   expect(brief(text)).toBe(expected);
 });

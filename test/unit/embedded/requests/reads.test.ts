@@ -8,7 +8,7 @@ test.each([
   ["limit=1&labelSelector=", 1],
   ["limit=1&labelSelector=!app", undefined],
   ["limit=1&labelSelector=&fieldSelector=metadata.name!=x", undefined],
-])("the first page of %s tells that %s are left", (query, left) => {
+])("the first page of %s has remainingItemCount %s", (query, left) => {
   const { body } = askWorld(openWorld(), { verb: "list", plural: "namespaces", query });
   expect(numberAt(body, "metadata", "remainingItemCount")).toBe(left);
 });

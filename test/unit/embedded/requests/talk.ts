@@ -6,13 +6,15 @@ import type { ObjectCall } from "../../../../src/embedded/requests/call/object-c
 import { answerCall } from "../../../../src/embedded/requests/dispatch.ts";
 import { type Answer, briefAnswer } from "./brief-answer.ts";
 
-/** One request of a talk, and the lines of its answer; none where the answer is not looked at. */
+/**
+ * One request of a transcript and the lines of its response, which are empty if it is not compared.
+ */
 export interface Turn {
   readonly request: string;
   readonly answer: readonly string[];
 }
 
-/** Requests one after another, with what kube-apiserver 1.34 answered to them. */
+/** A sequence of requests, with the responses of kube-apiserver 1.34. */
 export interface Talk {
   readonly title: string;
   readonly turns: readonly Turn[];
@@ -30,7 +32,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 const REQUEST =
   /^> (?<method>\S+) (?<path>\S+)(?: (?!=>)(?<type>\S+)(?: (?<body>.*?))??)?(?: => (?<kept>[\w ]+))?$/;
-/** Fields of `metadata` by the names under which their values are kept. */
+/** The metadata fields that a transcript can save, by their short names. */
 const FIELDS: Readonly<Record<string, string>> = { c: "continue", rv: "resourceVersion" };
 const VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
   GET: "get",
@@ -46,7 +48,7 @@ const COLLECTION_VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
   DELETE: "deletecollection",
 };
 
-/** The talks that were recorded, in files of talks that go on in the same world. */
+/** The recorded transcripts by file. Those in one file share a cluster context. */
 export function readTalks(): readonly { readonly file: string; readonly talks: readonly Talk[] }[] {
   return readdirSync(FOLDER)
     .toSorted()
@@ -56,7 +58,7 @@ export function readTalks(): readonly { readonly file: string; readonly talks: r
     });
 }
 
-/** Says the requests of a talk to a world. @returns the talk as it went there. */
+/** Replays a transcript's requests, and returns it with the actual responses. */
 export function sayTalk(
   talk: Talk,
   { world, kept }: { world: World; kept: Map<string, string> },
@@ -103,7 +105,7 @@ interface RequestParts {
   readonly path: string;
   readonly contentType: string;
   readonly body: string;
-  /** Values that are kept for later requests. */
+  /** The values to save for later requests. */
   readonly names: readonly string[];
 }
 
@@ -115,7 +117,7 @@ function partsOf(request: string): RequestParts {
   return { method, path, contentType: TYPES[type] ?? type, body, names };
 }
 
-/** A text with its values, its repetitions and its line breaks. */
+/** Expands saved values, repetitions and escaped newlines. */
 function filled(text: string, kept: ReadonlyMap<string, string>): string {
   return text
     .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => kept.get(name) ?? "")

@@ -3,10 +3,10 @@ import { openWorld } from "./open-world.ts";
 import { readTalks, sayTalk } from "./talk.ts";
 
 /**
- * What stands in `talks/` was recorded from kube-apiserver 1.34: `>` begins a request, `<` its answer, `!` a warning. A
- * request without an answer is one that we answer otherwise, for a reason.
+ * The transcripts in `talks/` were recorded from kube-apiserver 1.34. `>` starts a request, `<` its
+ * response, and `!` a warning. A request has no response where the simulator differs on purpose.
  */
-describe.each(readTalks())("as kube-apiserver: $file", ({ talks }) => {
+describe.each(readTalks())("matches kube-apiserver: $file", ({ talks }) => {
   const place = { world: openWorld(), kept: new Map<string, string>() };
   test.each(talks.map((talk) => [talk.title, talk] as const))("%s", (_, talk) => {
     expect(sayTalk(talk, place)).toEqual(talk.turns);

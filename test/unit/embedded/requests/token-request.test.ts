@@ -6,7 +6,7 @@ test.each([
   [599, "may not specify a duration less than 10 minutes"],
   [2 ** 32 + 1, "may not specify a duration larger than 2^32 seconds"],
   [1e18, "may not specify a duration larger than 2^32 seconds"],
-])("a token for %d seconds is refused", (expirationSeconds, detail) => {
+])("a token for %d seconds is rejected", (expirationSeconds, detail) => {
   const world = openWorld();
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } };
   askWorld(world, { verb: "create", plural: "serviceaccounts", body: account });

@@ -3,7 +3,7 @@ import { decodeObject } from "../../../../src/embedded/schema/decoding/object-de
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
 import { makeSchema, type Schema } from "../../../../src/embedded/schema/schema.ts";
 
-// Rows are answers of kube-apiserver 1.34.4; random zero values in 30 kinds gave what it gives.
+// Recorded from kube-apiserver 1.34.4. Random zero values in 30 kinds also gave the same results.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
@@ -68,7 +68,7 @@ describe("zero values of a Go struct", () => {
   });
 });
 
-test("quantities, times and bytes are written in their final form", () => {
+test("quantities, times and bytes are normalized", () => {
   const secret = decodeObject(
     { data: { a: "YR==", b: "YQ==\n", c: [97, 98] } },
     schemaOf("v1", "Secret"),

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findBase64Fault } from "../../../../src/embedded/schema/decoding/scalar-decoder.ts";
 
-// Answers of kube-apiserver 1.34.4.
+// Recorded from kube-apiserver 1.34.4.
 test.each([
   ["", undefined],
   ["YQ==", undefined],

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Json } from "../../../../src/core/object/json.ts";
 import { goSyntax, goText, goTypeName } from "../../../../src/embedded/schema/scalars/go-text.ts";
 
-// As fmt prints what encoding/json of Kubernetes decodes.
+// The output of Go's fmt for values from the Kubernetes JSON decoder.
 test.each<[Json, string]>([
   [null, "<nil> | <nil> | <nil>"],
   [true, "true | true | bool"],

@@ -40,7 +40,7 @@ test.each([
   expect(brief(fieldOf(typeName, field))).toBe(expected);
 });
 
-test("kinds are found by group, version and kind, and types go in circles", () => {
+test("kinds are found by group, version and kind, and types can be cyclic", () => {
   expect(types.ofKind({ group: "apps", version: "v1", kind: "Deployment" })?.typeName).toBe(
     "io.k8s.api.apps.v1.Deployment",
   );
@@ -51,7 +51,7 @@ test("kinds are found by group, version and kind, and types go in circles", () =
   expect(props?.properties.get("not")?.properties).toBe(props?.properties);
 });
 
-test("the names of items of a named type are known", () => {
+test("list items have their Go type name", () => {
   const modes = fieldOf("io.k8s.api.core.v1.PersistentVolumeSpec", "accessModes");
   expect(modes?.items?.go?.type).toBe("v1.PersistentVolumeAccessMode");
 });

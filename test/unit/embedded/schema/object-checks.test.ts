@@ -4,7 +4,7 @@ import { faultText } from "../../../../src/embedded/base/fault.ts";
 import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
 import { checkValues } from "../../../../src/embedded/schema/validation/object-checks.ts";
 
-// Answers of kube-apiserver 1.34.4 to objects of a CRD with these schemas at `spec.x`.
+// Recorded from kube-apiserver 1.34.4, for a CRD with these schemas at `spec.x`.
 
 function faultsOf(x: JsonObject, value: Json, more: JsonObject = {}): readonly string[] {
   const spec = { type: "object", properties: { x }, ...more };
@@ -35,7 +35,7 @@ const KEYED = {
 };
 const SET = { type: "array", "x-kubernetes-list-type": "set", items: { type: "string" } };
 
-describe("one value", () => {
+describe("scalar values", () => {
   test.each([
     [TEXT, "abc", ""],
     [TEXT, 5, 'Invalid value: "integer": spec.x in body must be of type string: "integer"'],
@@ -111,14 +111,14 @@ describe("one value", () => {
     ["mac", "00:00:5e:00:53:01", "00:00"],
     ["uuid", "A987FBC9-4BED-3078-CF07-9141BA07C9F3", "A987"],
     ["date-time", "2020-01-01t00:00:00z", "2020-01-01T00:00:00"],
-  ])("format %s: %j is one, %j is none", (format, good, bad) => {
+  ])("format %s accepts %j and rejects %j", (format, good, bad) => {
     const schema = { type: "string", format };
     expect(faultsOf(schema, good)).toEqual([]);
     expect(faultsOf(schema, bad)).toHaveLength(1);
   });
 });
 
-describe("what is in a value", () => {
+describe("nested values", () => {
   test.each([
     [KEYED, [{ port: 1 }], ["spec.x[0].name: Required value"]],
     [
@@ -165,7 +165,7 @@ describe("what is in a value", () => {
   });
 });
 
-describe("branches", () => {
+describe("anyOf, oneOf, allOf and not", () => {
   const branches = {
     type: "object",
     properties: { a: { type: "string" }, b: { type: "string" }, c: { type: "integer" } },
@@ -210,7 +210,7 @@ describe("branches", () => {
   });
 });
 
-test("with CEL rules the server says that it did not look at them", () => {
+test("an invalid object with CEL rules reports that they were not checked", () => {
   const rules = { "x-kubernetes-validations": [{ rule: "self.x == 'a'" }] };
   expect(faultsOf({ type: "string" }, 5, rules).at(-1)).toBe(
     "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
@@ -218,7 +218,7 @@ test("with CEL rules the server says that it did not look at them", () => {
   expect(faultsOf({ type: "string" }, "b", rules)).toEqual([]);
 });
 
-test("a CRD may limit the name", () => {
+test("a CRD may constrain the name", () => {
   const metadata = { type: "object", properties: { name: { type: "string", maxLength: 3 } } };
   const schema = schemaOfCrd({ type: "object", properties: { metadata } });
   const faults = checkValues({ metadata: { name: "four", ownerReferences: [{}] } }, schema);

@@ -4,7 +4,7 @@ import { schemaOfCrd } from "../../../../src/embedded/schema/crd-schema.ts";
 import { decodeObject } from "../../../../src/embedded/schema/decoding/object-decoder.ts";
 import { fillDefaults } from "../../../../src/embedded/schema/default-values.ts";
 
-// Answers of kube-apiserver 1.34.4 to objects of a CRD with this schema.
+// Recorded from kube-apiserver 1.34.4, for a CRD with this schema.
 const SCHEMA = schemaOfCrd({
   type: "object",
   properties: {
@@ -80,7 +80,7 @@ describe("unknown fields", () => {
   });
 });
 
-describe("what cannot be read at all", () => {
+describe("decoding errors", () => {
   test.each([
     [
       { metadata: { labels: { a: 5 } } },
@@ -105,7 +105,7 @@ describe("what cannot be read at all", () => {
   });
 });
 
-test("metadata goes through Go as everywhere", () => {
+test("metadata is normalized as for built-in kinds", () => {
   const { object } = decodeObject(
     { metadata: { name: "a", labels: {}, annotations: { a: null } } },
     SCHEMA,
@@ -137,12 +137,12 @@ describe("defaults and nulls", () => {
     expect(fillDefaults(filled, SCHEMA)).toEqual(filled);
   });
 
-  test("an apply's nulls are not read, so only a default takes their place", () => {
+  test("an apply's nulls are not pruned, and are replaced only by defaults", () => {
     const { spec } = fillDefaults({ spec: { text: null, given: null } }, SCHEMA);
     expect(spec).toEqual({ ...given, text: null });
   });
 
-  test("nothing is made for an object that is not there", () => {
+  test("a missing object gets no defaults", () => {
     expect(fillDefaults({}, SCHEMA)).toEqual({});
     expect(decodeObject({ spec: null }, SCHEMA).object).toEqual({});
   });

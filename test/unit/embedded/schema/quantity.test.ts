@@ -10,7 +10,7 @@ function brief(written: string): string {
   return parsed.kind === "parsed" ? parsed.text : parsed.message;
 }
 
-// Answers of kube-apiserver 1.34.4.
+// Recorded from kube-apiserver 1.34.4.
 test.each([
   ["1", "1"],
   ["1000m", "1"],
@@ -56,7 +56,7 @@ test.each([
   expect(brief(written)).toBe(expected);
 });
 
-test("a quantity of a million digits is refused at once", () => {
+test("a quantity of a million digits is rejected", () => {
   const said = [`1${"0".repeat(1_000_000)}`, `0.${"1".repeat(1_000_000)}`].map(brief);
   expect(said).toEqual([FORMAT, FORMAT]);
 });

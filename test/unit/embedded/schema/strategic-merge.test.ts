@@ -5,7 +5,8 @@ import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-
 import { makeSchema } from "../../../../src/embedded/schema/schema.ts";
 import { strategicMerge } from "../../../../src/embedded/schema/strategic-merge/strategic-merge.ts";
 
-// Answers of kube-apiserver 1.34.4; 1,800 random patches of a Deployment gave what the real server makes of them.
+// Recorded from kube-apiserver 1.34.4. 1,800 random patches of a Deployment also gave the same
+// results.
 
 const types = loadKubernetesTypes();
 const POD_SPEC = types.named("io.k8s.api.core.v1.PodSpec") ?? makeSchema({ type: "any" });
@@ -63,7 +64,7 @@ describe("lists with a merge key", () => {
     [undefined, ["e", "d", "c"], "e=i d=i c=i[A=1,B=2]"],
     [[{ name: "z", image: "q" }], ["d", "z", "c"], "d=i z=q c=i[A=1,B=2] e=i"],
     [[{ name: "z", image: "q" }], ["c", "d", "e", "z"], "c=i[A=1,B=2] d=i e=i z=q"],
-    // Renamed: kubectl sends the new one and deletes the old one.
+    // For a rename, kubectl adds the new item and deletes the old one.
     [
       [
         { name: "z", image: "q" },
@@ -107,7 +108,7 @@ describe("other fields", () => {
   });
 });
 
-describe("lists of texts", () => {
+describe("lists of strings", () => {
   test.each([
     [{ finalizers: ["c", "a"] }, ["c", "a", "b"]],
     [{ "$deleteFromPrimitiveList/finalizers": ["a"] }, ["b"]],
@@ -120,7 +121,7 @@ describe("lists of texts", () => {
   });
 });
 
-describe("patches that cannot be carried out", () => {
+describe("patches that cannot be applied", () => {
   test.each([
     [
       { containers: [{ image: "x" }] },

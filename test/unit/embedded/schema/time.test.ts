@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseTime } from "../../../../src/embedded/schema/scalars/time.ts";
 
-// Answers of kube-apiserver 1.34.4.
+// Recorded from kube-apiserver 1.34.4.
 test.each([
   ["2020-01-01T00:00:00Z", "2020-01-01T00:00:00Z"],
   ["2020-01-01T00:00:00.5+02:00", "2019-12-31T22:00:00Z"],

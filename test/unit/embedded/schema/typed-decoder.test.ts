@@ -4,7 +4,7 @@ import { decodeObject } from "../../../../src/embedded/schema/decoding/object-de
 import { loadKubernetesTypes } from "../../../../src/embedded/schema/kubernetes-types.ts";
 import { makeSchema, type Schema } from "../../../../src/embedded/schema/schema.ts";
 
-// Rows are answers of kube-apiserver 1.34.4 to a create (dry run) with this body.
+// Recorded from kube-apiserver 1.34.4, as dry-run creates with these bodies.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
@@ -115,7 +115,7 @@ describe("a value of a wrong type", () => {
     expect(wrong).toBe(`json: cannot unmarshal ${says}`);
   });
 
-  test("the first of two is told, but one that ends the decoding is told before all", () => {
+  test("reports the first error, unless a later one aborts decoding", () => {
     const body = deployment({
       "spec/replicas": "x",
       "spec/paused": "y",
@@ -148,7 +148,7 @@ describe("a value of a wrong type", () => {
   });
 });
 
-test("unknown fields are dropped and told in the order of the body, up to a hundred", () => {
+test("unknown fields are dropped, and up to 100 are reported in document order", () => {
   const body = deployment({
     "spec/foo": 1,
     [`${POD}/containers`]: [{ name: "c", Image: "x", ports: [{ containerPort: 1, b: 1 }] }],
@@ -172,13 +172,13 @@ function crd(items: Json, properties: JsonObject = {}): JsonObject {
 describe("a schema in a CRD", () => {
   const schema = schemaOf("apiextensions.k8s.io/v1", "CustomResourceDefinition");
 
-  test("what lies below `items` is a schema too, and loses its unknown fields unreported", () => {
+  test("`items` is decoded as a schema, and its unknown fields are dropped silently", () => {
     const { object, unknownFields } = decodeObject(crd({ type: "string", foo: 1 }), schema);
     expect(unknownFields).toEqual([]);
     expect(JSON.stringify(object)).toContain('{"items":{"type":"string"}}');
   });
 
-  test("a wrong type there is told at the place of `items`", () => {
+  test("a type error inside `items` is reported at `items`", () => {
     expect(decodeObject(crd({ type: 5 }), schema).wrong).toBe(
       "json: cannot unmarshal number into Go struct field JSONSchemaProps.spec.versions.schema.openAPIV3Schema.properties.items of type string",
     );
@@ -188,7 +188,7 @@ describe("a schema in a CRD", () => {
   });
 });
 
-test("what was decoded stays as it is when it is decoded again", () => {
+test("decoding is idempotent", () => {
   const schema = schemaOf("apps/v1", "Deployment");
   const once = decodeObject(deployment({ [`${POD}/containers`]: [{}] }), schema).object;
   expect(decodeObject(once, schema).object).toEqual(once);

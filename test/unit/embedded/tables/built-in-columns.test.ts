@@ -5,7 +5,7 @@ import type { Json, JsonObject } from "../../../../src/core/object/json.ts";
 import { builtInColumns } from "../../../../src/embedded/tables/built-in-columns.ts";
 import { renderTable } from "../../../../src/embedded/tables/table.ts";
 
-/** What kube-apiserver 1.34 answered for one kind. */
+/** One kind's table, recorded from kube-apiserver 1.34. */
 interface RealTable {
   readonly group: string;
   readonly kind: string;
@@ -15,7 +15,7 @@ interface RealTable {
     readonly object: JsonObject;
     readonly cells: readonly Json[];
     readonly conditions?: Json;
-    /** Epoch milliseconds of the answer. */
+    /** The time of the response, in epoch milliseconds. */
     readonly now: number;
   }[];
 }
@@ -38,7 +38,7 @@ const ROWS = TABLES.flatMap(({ group, kind, rows }) =>
   rows.map((row) => ({ ...row, group, kind, name: JSON.stringify(row.object["metadata"]) })),
 );
 
-test.each(ROWS)("$kind $name is shown as by the real server", (row) => {
+test.each(ROWS)("$kind $name has the same row as on the real server", (row) => {
   const { group, kind, object, cells, conditions, now } = row;
   const resource = { group, kind, columns: builtInColumns({ group, kind }) };
   const table = renderTable({ resource, items: [object], includeObject: "None", now });

@@ -59,7 +59,7 @@ test.each([
   ["..color", null],
   [".spec.list[?(", null],
   ["spec", null],
-])("the column %s of text shows %j", (path, shown) => {
+])("a string column at %s shows %j", (path, shown) => {
   expect(cell(OBJECT, path)).toBe(shown);
 });
 
@@ -95,7 +95,7 @@ test("a CRD without columns shows the age, one with columns only those", () => {
   expect(brief({ additionalPrinterColumns: columns })).toBe("Name:string:name:0 N:number:double:1");
 });
 
-test("a column says where it comes from, unless it is described", () => {
+test("a column's description defaults to its JSON path", () => {
   const columns = [
     { name: "a", type: "string", jsonPath: ".a" },
     { name: "b", type: "string", jsonPath: ".b", description: "whenever" },
@@ -108,6 +108,6 @@ test("a column says where it comes from, unless it is described", () => {
   ]);
 });
 
-test("a filter of very many blanks does not hold up everybody", () => {
+test("a filter with a million spaces does not block the server", () => {
   expect(cell(OBJECT, `.spec.list[?(@.type${" ".repeat(1_000_000)})].type`)).toBe("Ready");
 });

@@ -49,12 +49,12 @@ test("a table has the shape of the real server's", () => {
 test.each([
   ["None", null],
   ["Object", ITEM],
-] as const)("with includeObject=%s a row carries that", (includeObject, object) => {
+] as const)("with includeObject=%s a row has the matching object", (includeObject, object) => {
   const table = renderTable({ resource: CONFIG_MAP, items: [ITEM], includeObject, now: NOW });
   expect(table["rows"]).toEqual([{ cells: ["a", 1, "10m"], object }]);
 });
 
-test("a list gives its own metadata, and the version that was asked for", () => {
+test("a list's table has its metadata and the requested version", () => {
   const listMetadata = { resourceVersion: "9", continue: "x", remainingItemCount: 3 };
   const table = renderTable({
     resource: CONFIG_MAP,
