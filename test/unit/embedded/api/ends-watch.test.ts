@@ -37,8 +37,8 @@ const MARKED = {
 
 test.each<Case>([
   { what: "is deleted", kind: "deleted", ends: true },
-  { what: "comes again", kind: "added", ends: true },
-  { what: "serves otherwise", kind: "modified", more: { spec: { versions: [] } }, ends: true },
+  { what: "is recreated", kind: "added", ends: true },
+  { what: "changes its versions", kind: "modified", more: { spec: { versions: [] } }, ends: true },
   {
     what: "gets other names",
     kind: "modified",

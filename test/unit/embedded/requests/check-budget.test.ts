@@ -81,13 +81,13 @@ test.each<Case>([
   { with: "a budget with room", budgets: [{}], fate: "goes" },
   { with: "a budget without room", budgets: [{ allowed: 0 }], fate: NEEDED },
   {
-    with: "a budget whose room was taken a moment ago",
+    with: "a budget whose status is stale",
     budgets: [{}],
     others: [{}, GOING],
     fate: "429 The disruption budget b-0 needs 2 healthy pods and has 2 currently",
   },
   {
-    with: "a budget that nobody has looked at",
+    with: "a budget with an old observedGeneration",
     budgets: [{ seen: 0 }],
     fate: "429 The disruption budget b-0 is still being processed by the server.",
   },
@@ -101,8 +101,8 @@ test.each<Case>([
     budgets: [{ allowed: 0, spec: { selector: { matchLabels: { app: "x" } } } }],
     fate: "goes",
   },
-  { with: "a pod that waits", pod: { phase: "Pending" }, budgets: [{ allowed: 0 }], fate: "goes" },
-  { with: "a pod that goes already", pod: GOING, budgets: [{ allowed: 0 }], fate: "goes" },
+  { with: "a pending pod", pod: { phase: "Pending" }, budgets: [{ allowed: 0 }], fate: "goes" },
+  { with: "a terminating pod", pod: GOING, budgets: [{ allowed: 0 }], fate: "goes" },
   {
     with: "a pod that is not ready while enough others are",
     pod: { ready: "False" },

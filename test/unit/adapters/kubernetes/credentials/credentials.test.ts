@@ -75,31 +75,31 @@ describe("loadCredentials", () => {
 
   test.each([
     {
-      what: "no such context",
+      what: "an unknown context",
       context: "y",
       text: CLUSTER,
       says: 'context "y" does not exist or has no cluster (available contexts: x)',
     },
     {
-      what: "no current context",
+      what: "a missing current context",
       context: undefined,
       text: "clusters: []\n",
       says: "no current context is set (it has no contexts); set cluster.context",
     },
     {
-      what: "nothing",
+      what: "an empty file",
       context: undefined,
       text: "\n",
       says: "the file is empty; correct the file",
     },
     {
-      what: "no YAML",
+      what: "invalid YAML",
       context: undefined,
       text: "a: [",
       says: "invalid YAML at line 1",
     },
     {
-      what: "no server",
+      what: "an invalid server URL",
       context: undefined,
       text: CLUSTER.replace(/server: "[^"]*"/, 'server: "nowhere"'),
       says: 'invalid API server URL ("nowhere")',

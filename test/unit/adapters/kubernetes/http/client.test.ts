@@ -32,16 +32,16 @@ describe("ApiClient", () => {
   });
 
   test.each([
-    { server: "is busy and says when to come again", status: 429, retryAfter: "0", requests: 3 },
+    { server: "returns 429 with Retry-After", status: 429, retryAfter: "0", requests: 3 },
     {
-      server: "is overloaded and says when to come again",
+      server: "returns 503 with Retry-After",
       status: 503,
       retryAfter: "0",
       requests: 3,
     },
-    { server: "is overloaded and says nothing", status: 503, retryAfter: undefined, requests: 1 },
+    { server: "returns 503 without Retry-After", status: 503, retryAfter: undefined, requests: 1 },
     {
-      server: "asks for more patience than a pass has",
+      server: "sends a Retry-After over the limit",
       status: 429,
       retryAfter: "60",
       requests: 1,
