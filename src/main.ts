@@ -71,16 +71,19 @@ const log = createLog({
   write: outlet.write,
 });
 
-/** From the first signal to the end at the latest, in milliseconds; supervisors kill after ten seconds and more. */
+/**
+ * The time from the first signal to a forced exit. Supervisors usually kill after ten seconds or
+ * more.
+ */
 const END_MS = 4_000;
 
 const registry = new StackRegistry();
 
-/** One connection to the cluster for all stacks; opened by the first. */
+/** The cluster connection that all stacks share. It is opened on first use. */
 let connection: ReturnType<typeof connectKubernetes> | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
-/** The embedded cluster, once somebody asked for it. */
+/** The embedded cluster, which is started on first use. */
 let embedded: Promise<OpenEmbedded> | undefined;
 
 export function rejectArguments(problems: readonly Problem[]): number {
@@ -95,12 +98,13 @@ export async function main(
 ): Promise<number> {
   reduceMemoryUse(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
-  // What was thrown where nobody waits for it, such as in a timer, is a defect.
+  // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(endWith(error, "text")));
   process.once("exit", abandonRenders);
-  // An agent that is told to end has done its work; a command that is broken off has not.
+  // A signal is the normal way to stop `run`. For any other command it means that the work is
+  // incomplete.
   listenForSignals(command.name === "run" ? EXIT_CODES.inSync : EXIT_CODES.open);
-  // Timers of the clock never keep the process alive; while a command runs, it is to live.
+  // The clock's timers do not keep the process alive, so this one does while a command runs.
   const heart = setInterval(() => undefined, 60_000);
   try {
     return await runCommand(command, makeOutside(command, version));
@@ -110,7 +114,7 @@ export async function main(
     await connection?.cluster.close();
     await embedded?.then(
       async (cluster) => cluster.close(),
-      // It did not start; that was said already.
+      // A failure to start has already been reported.
       () => undefined,
     );
     clearInterval(heart);
@@ -129,7 +133,10 @@ function useLogFormat(format: "text" | "json"): void {
   process.removeAllListeners("warning").on("warning", ({ message }) => log.warn(message));
 }
 
-/** A refusal of the whole is one sentence; anything else that was thrown is our bug. */
+/**
+ * Prints an API, Git or forge error as one sentence, and anything else as an internal error.
+ * @returns the exit code.
+ */
 function endWith(error: unknown, output: "text" | "json"): number {
   if (error instanceof AgentError || error instanceof EmbeddedError) {
     const refusal = { id: "", code: error.code, message: error.message };
@@ -139,7 +146,7 @@ function endWith(error: unknown, output: "text" | "json"): number {
   return EXIT_CODES.defect;
 }
 
-/** The first signal asks for a clean end, the second one does not ask, nor does the clock. */
+/** The first signal starts a graceful shutdown. A second signal, or the time-out, exits at once. */
 function listenForSignals(endCode: number): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
@@ -150,7 +157,10 @@ function listenForSignals(endCode: number): void {
   }
 }
 
-/** Whatever is still waited for may be left: all state is in the cluster and the repository, and the Lease expires. */
+/**
+ * Abandoning requests is safe, because all state is in the cluster and the repository, and the
+ * Lease expires.
+ */
 function endInTime(endCode: number): void {
   log.warn("shutdown timed out; abandoning pending requests");
   process.exit(endCode);
@@ -202,7 +212,8 @@ function makeOutside(command: { readonly config: string }, version: string): Out
       const { kubeconfig, isOwn } = await startEmbedded(config, configFolder);
       return { kubeconfig: typedPath(kubeconfig, process.cwd()), isOwn };
     },
-    // The folder goes last, after the embedded cluster in it, and also when the process is told to end at once.
+    // The folder is removed on exit: after the embedded cluster in it has stopped, and also after a
+    // forced exit.
     openDemo: async () => openDemoStage(await temporaryFolder("lockstep-demo-")),
     serve: async ({ agent }, live) => {
       const readSecret = openHookSecret(agent.hooks, {
@@ -226,7 +237,7 @@ function makeOutside(command: { readonly config: string }, version: string): Out
 
 async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
   const folder = await makeTemporaryFolder(prefix);
-  // Synchronous, so that it can be the last act of a process.
+  // An exit handler must be synchronous.
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
@@ -368,10 +379,10 @@ function connect(
   });
 }
 
-/** Starts or joins it once, whoever asks. */
+/** Starts or joins the embedded cluster, at most once per process. */
 async function startEmbedded(config: AgentConfig, configFolder: string): Promise<OpenEmbedded> {
   const { listen, podStartMs } = config.cluster.embedded;
-  // A third of all modules, which commands on a real cluster never need.
+  // Loaded lazily, because it is large and commands on a real cluster never need it.
   const { openEmbedded } = await import("./embedded/open-embedded.ts");
   embedded ??= openEmbedded({
     workDir: resolve(configFolder, config.agent.workDir),
@@ -385,7 +396,7 @@ async function startEmbedded(config: AgentConfig, configFolder: string): Promise
   return embedded;
 }
 
-/** The value of the variable that holds a token; from then on no log line has it. */
+/** Reads a token from its environment variable, and masks it in the log from then on. */
 function tokenOf(from: { readonly tokenEnv?: string | undefined } | undefined): string | undefined {
   const token = from?.tokenEnv === undefined ? undefined : process.env[from.tokenEnv];
   if (token !== undefined) log.maskSecrets([token]);

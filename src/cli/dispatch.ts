@@ -24,10 +24,10 @@ import { withTextWarnings } from "./output/warnings.ts";
 type Doing = Exclude<Command, { readonly text: string }>;
 
 /**
- * Runs a command to its end.
+ * Runs a command.
  *
  * @returns the exit code.
- * @throws {AgentError} when the world refuses the whole; `main.ts` says it in one sentence.
+ * @throws {AgentError} for an API, Git or forge error that ends the command. `main.ts` prints it.
  */
 export async function runCommand(command: Doing, outside: Outside): Promise<number> {
   if (command.name === "demo") {

@@ -12,7 +12,10 @@ import type {
 /** One namespace, or one cluster-scoped object, of a selection. */
 export interface Part {
   readonly selection: Selection;
-  /** Git has objects here. Any other part is skipped if it is forbidden. */
+  /**
+   * Whether Git has objects in this part. A part that is not required is skipped if it is
+   * forbidden.
+   */
   readonly isRequired: boolean;
 }
 
@@ -25,7 +28,10 @@ interface FallbackOptions {
 
 type Edits = NonNullable<ReturnType<NonNullable<FollowingState["edits"]>["get"]>>;
 
-/** Watches a kind in the whole cluster or, where that is forbidden, in the stack's own parts of it. */
+/**
+ * Watches a kind cluster-wide. If RBAC forbids that, it watches the stack's namespaces or named
+ * objects one by one.
+ */
 export class FallbackWatch implements Following {
   readonly selection: Selection;
   readonly #options: FallbackOptions;
@@ -36,7 +42,9 @@ export class FallbackWatch implements Following {
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #gone = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, Edits>();
-  /** The worst state among the parts. `undefined` while the whole watch is in use. */
+  /**
+   * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
+   */
   #worst: FollowingState | undefined;
   #version = 0;
 

@@ -23,7 +23,10 @@ import type {
 } from "../../ports/cluster-port.ts";
 import { FallbackWatch, isForbidden, type Part } from "./fallback-watch.ts";
 
-/** Cluster-scoped objects of one kind that are watched by name. With more, the stack needs to list the kind. */
+/**
+ * The most cluster-scoped objects of one kind that are watched by name. Above it, the stack needs
+ * permission to list the kind.
+ */
 const NAMES_MAX = 500;
 
 /**
@@ -38,7 +41,10 @@ export class ScopedCluster implements ClusterPort {
   #recorded: readonly string[] = [];
   /** The namespaces in Git by kind; the empty one for a cluster-scoped kind. */
   #inGit = new Map<string, Set<string>>();
-  /** Cluster-scoped objects by kind and name. False once they have left Git, so that they can still be pruned. */
+  /**
+   * Cluster-scoped objects by kind and name. The value says whether the object is still in Git; the
+   * others stay here so that they can be pruned.
+   */
   readonly #names = new Map<string, Map<string, boolean>>();
   readonly #isNamespaced = new Map<string, boolean>();
   readonly #watches = new Set<Following>();
@@ -90,7 +96,10 @@ export class ScopedCluster implements ClusterPort {
     });
   }
 
-  /** Says what cannot be known without cluster-wide access, unless the configuration asks for that limit. */
+  /**
+   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
+   * to some namespaces.
+   */
   findLints(): readonly Lint[] {
     const partial = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
@@ -132,7 +141,8 @@ export class ScopedCluster implements ClusterPort {
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
     const { lists, denied } = await this.#listParts(selection, []);
     const known = this.#knownNamespaces();
-    // Callers take a list as proof of absence, so every place that the stack is known to use must answer.
+    // Callers treat a list as proof of absence, so it must succeed in every namespace that the
+    // stack is known to use.
     const fatal = denied.find(
       ({ part }) => part.name !== "" || (part.namespace !== "" && known.has(part.namespace)),
     );
@@ -142,9 +152,10 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * Lists a kind in the whole cluster or, failing that, in those of the stack's namespaces where it is permitted.
+   * Lists a kind cluster-wide or, if that is forbidden, in those of the stack's namespaces where it
+   * is permitted.
    *
-   * @param more Other namespaces to try.
+   * @param extraNamespaces Other namespaces to try.
    */
   async listPermitted(
     selection: Selection,
@@ -154,7 +165,10 @@ export class ScopedCluster implements ClusterPort {
     return { objects: lists.flat(), isComplete };
   }
 
-  /** Lists what the member watches show. Generated roles grant a kind only in the namespaces that have it. */
+  /**
+   * Lists the same namespaces as the member watches. Generated roles grant a kind only in the
+   * namespaces that contain it.
+   */
   readonly permitted: Pick<ClusterPort, "findKind" | "list"> = {
     findKind: async (kind) => this.findKind(kind),
     list: async (selection) => {

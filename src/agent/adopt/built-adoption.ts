@@ -49,7 +49,7 @@ interface BuiltRequest<D extends AdoptableDrift> {
 }
 
 export interface BuiltAdoption<D extends AdoptableDrift> extends Adoption<D> {
-  /** A render failed for a passing reason, so another attempt may adopt more. */
+  /** Whether a render failed with a transient error, so that another attempt may adopt more. */
   readonly hadOutage: boolean;
 }
 
@@ -100,7 +100,10 @@ export async function adoptBuilt<D extends AdoptableDrift>(
   return { files: draft.edited, edited, refused, hadOutage: draft.hadOutage };
 }
 
-/** What is rendered together: one kustomization, or all charts of the stack, because they share its values files. */
+/**
+ * The group of builds that is rendered together: one kustomization, or all charts of the stack,
+ * because they share its values files.
+ */
 function unitOf(file: string): string {
   return KUSTOMIZATION_FILE.test(file) ? file : "charts";
 }
@@ -108,7 +111,7 @@ function unitOf(file: string): string {
 interface Unit<D> {
   readonly builds: readonly SelectedFile[];
   readonly drifts: readonly D[];
-  /** Rendered with the edits so far. */
+  /** The objects as rendered with the edits accepted so far. */
   objects: readonly WrittenManifest[];
 }
 
@@ -151,7 +154,10 @@ class EditSearch<D extends AdoptableDrift> {
     return (await this.#prove(drift, guesses, unit)) ?? (isOverlay ? "kustomize" : "no-value");
   }
 
-  /** Keeps the first exact edit. `undefined` if no edit reached the field. */
+  /**
+   * Renders each candidate, and keeps the first that changes only the drifted fields. Returns
+   * `undefined` if no candidate affects the field.
+   */
   async #prove(
     drift: D,
     guesses: Iterable<SourceEdit>,

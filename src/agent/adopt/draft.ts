@@ -31,7 +31,7 @@ export class Draft {
     return this.#edited;
   }
 
-  /** A render failed for a reason that may go away. */
+  /** Whether a render failed with a transient error. */
   get hadOutage(): boolean {
     return this.#hadOutage;
   }

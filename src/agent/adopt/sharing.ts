@@ -13,7 +13,7 @@ import { type Json, listAt, textAt } from "../../core/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { readEditable } from "./draft.ts";
 
-/** Knows which files of a repository feed more than one build. */
+/** Finds the files of a repository that more than one build reads. */
 export class Sharing {
   /** The kustomizations, charts and symlinks that name each path. */
   readonly #users = new Map<string, Set<TreeEntry>>();
@@ -40,7 +40,10 @@ export class Sharing {
     this.#others = others;
   }
 
-  /** Whether something else builds on a kustomization or chart, which is given by its main file. */
+  /**
+   * Whether another build or stack uses a kustomization or chart. `build` is the path of its main
+   * file.
+   */
   isBuildShared(build: string): boolean {
     return (
       this.#isUsed(folderOf(build), build) ||

@@ -30,16 +30,21 @@ export interface PassStep {
 }
 
 export interface Execution {
-  /** For an object whose slow write has just ended, this has the plan that the write came from. */
+  /**
+   * The executed plan. For an object whose slow write has just ended, it has the earlier plan that
+   * the write came from.
+   */
   readonly plan: Plan;
-  /** For every step of the plan. */
+  /** The outcome of each step of the plan. */
   readonly results: ReadonlyMap<ObjectKey, Outcome>;
-  /** For revert requests. */
+  /** The outcome of removing each revert request's annotation. */
   readonly answers: ReadonlyMap<ObjectKey, Outcome>;
   readonly steps: readonly PassStep[];
-  /** Requests that changed something. */
+  /** The number of requests that changed something. */
   readonly writes: number;
-  /** A step was done, lost a race or was left for the next pass. */
+  /**
+   * Whether another pass is due at once, because a step succeeded, hit a conflict or was skipped.
+   */
   readonly isMoving: boolean;
 }
 
@@ -61,7 +66,7 @@ type Sent = Pick<Execution, "results" | "answers">;
 
 const NOTHING_SENT: Sent = { results: new Map(), answers: new Map() };
 
-/** Executes plans, and follows slow writes until their outcome can be recorded. */
+/** Executes plans, and tracks slow writes until their outcome can be recorded. */
 export class Executor {
   readonly #setup: StackSetup;
   readonly #parts: Parts;
@@ -206,7 +211,10 @@ function hasSteps({ active, orphans }: Plan): boolean {
   );
 }
 
-/** With its original plan, a slow write is remembered and reported like any other. */
+/**
+ * Puts back the plans of slow writes that have ended, so that they are recorded and reported like
+ * any other write.
+ */
 function withEarlierPlans(plan: Plan, ended: ReadonlyMap<ObjectKey, SlowWrite>): Plan {
   if (ended.size === 0) return plan;
   function replace(each: ObjectPlan): ObjectPlan {

@@ -34,8 +34,10 @@ export interface StepOptions {
 export const SKIPPED: Outcome = { kind: "skipped" };
 
 /**
- * Executes steps, each after those that it names have succeeded. Those must come earlier in the list. This module is the only one
- * that writes a stack's objects, and it never throws `ClusterError`.
+ * Executes steps concurrently. A step waits until the steps in its `after` have succeeded, and
+ * those must come earlier in the list.
+ *
+ * This module is the only one that writes a stack's objects. It never throws `ClusterError`.
  */
 export async function executeSteps(
   steps: readonly Step[],
@@ -149,7 +151,7 @@ function failureOf(error: unknown): Extract<StepResult, { readonly kind: "confli
     : { kind: "refused", refusal: { code, message, retry } };
 }
 
-/** Requests that changed something. An ownership transfer is a request of its own. */
+/** Counts the requests that changed something. An ownership transfer is a separate request. */
 export function countWrites(step: Step, outcome: Outcome): number {
   if (outcome.kind === "written") {
     return "why" in step && step.why !== "release" && step.transfer.length > 0 ? 2 : 1;

@@ -40,7 +40,10 @@ export class Autoscalers {
     }
   }
 
-  /** A kind that is not served is looked up again only when there is a sign of KEDA. */
+  /**
+   * Returns the watches that the revision needs. A kind that is not served is looked up again only
+   * if KEDA appears to be in use.
+   */
   async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly Selection[]> {
     const selections: Selection[] = [];
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {

@@ -52,13 +52,16 @@ import { Responses } from "./responses.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { Watches } from "./watches.ts";
 
-/** Objects that are watched by name: targets outside the stack, and objects in Git that are not members yet. */
+/**
+ * The most objects that are watched by name: targets outside the stack, and objects in Git that are
+ * not members yet.
+ */
 const NAMED_MAX = 500;
 
 /** Each link between a custom resource and its workloads may need a watch. A longer chain continues in the next pass. */
 const OWNER_DEPTH_MAX = 8;
 
-/** Nothing can be expected of the status of a kind that is not served. */
+/** Used for a kind that is not served, whose status conventions are unknown. */
 export const NO_FACTS: KindFacts = {
   hasStatusSubresource: false,
   declaresObservedGeneration: false,
@@ -96,7 +99,10 @@ export class ClusterCache {
   readonly kinds: MemberKinds;
   /** Shared with the planner, which checks the membership of the same objects. */
   readonly memos = new Memos();
-  /** With the agent's identity. They are kept apart so that no manifest can read through them. */
+  /**
+   * Watches that use the agent's identity. They are separate so that a tenant's manifest cannot
+   * read through them.
+   */
   readonly #ownWatches: Watches;
   readonly #setup: StackSetup;
   readonly #state: StateStore;
@@ -145,7 +151,7 @@ export class ClusterCache {
     return this.#version === 0 ? undefined : this.#readings;
   }
 
-  /** The readings that may refer to objects of other stacks. */
+  /** The objects that may refer to objects of other stacks. */
   get referring(): ReadonlySet<ObjectKey> {
     return this.#referring;
   }
@@ -173,7 +179,7 @@ export class ClusterCache {
       index.references.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#ownWatches, options.mayWrite);
-    // Nothing waits after the last refresh, so all parts show the same moment.
+    // There is no `await` after the last refresh, so the result is consistent.
     const changed = this.#refresh(index);
     if (this.#related.needsNewWatch) {
       // Only the live objects show which related objects are needed.
@@ -216,7 +222,7 @@ export class ClusterCache {
     ];
   }
 
-  /** What cannot be known with the stack's permissions. */
+  /** Warnings about what the stack's permissions hide. */
   findLints(): readonly Lint[] {
     return [...this.#setup.ports.cluster.findLints(), ...this.#owned.findLints()];
   }
@@ -232,7 +238,10 @@ export class ClusterCache {
     this.#ownWatches.set([]);
   }
 
-  /** What else has to be read to judge an object under the last observed revision. */
+  /**
+   * The other objects that are needed to assess an object's rollout, under the last observed
+   * revision.
+   */
   relatedOf(key: ObjectKey, object: JsonObject): Related | undefined {
     return findRelated(
       object,
@@ -253,7 +262,7 @@ export class ClusterCache {
     return selections.length === 0 ? undefined : lists.read(object, selections, cached);
   }
 
-  /** Where the workloads of an object are looked for. */
+  /** The namespaces to search for an object's workloads. */
   #namespacesOf(object: JsonObject): readonly string[] {
     const stack = this.#revision?.index.namespaces ?? [];
     return findWorkloadNamespaces(object, stack, this.#setup.rules.health);
@@ -272,7 +281,10 @@ export class ClusterCache {
     this.#dirty.add(key);
   }
 
-  /** @param reading `undefined` while the read is slow. */
+  /**
+   * Records a fresh read of a referenced Secret or ConfigMap. `undefined` means that the read is
+   * still running.
+   */
   noteReference(key: ObjectKey, reading: SourceReading | undefined): void {
     this.#references.noteRead(key, reading);
     this.#dirty.add(key);
@@ -426,7 +438,7 @@ export class ClusterCache {
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
-    // A resource may have been read before the workload that lends it its template.
+    // A custom resource may have been refreshed before the workload whose pod template it uses.
     for (const key of keys) {
       for (const reader of this.#owned.readersOf(key)) {
         if (this.#refreshReading(reader)) keys.add(reader);
@@ -512,7 +524,10 @@ export class ClusterCache {
     return true;
   }
 
-  /** What only a watch can know: the last state of a deleted Job, and what single writes changed. */
+  /**
+   * Copies what only a watch can see: the last state of a deleted Job, and the changes of
+   * individual writes.
+   */
   #refreshHistory(key: ObjectKey, watches: readonly Following[]): boolean {
     let gone: JsonObject | undefined;
     let history: SeenHistory | undefined;

@@ -92,7 +92,7 @@ export class DigestKeys {
   }
 }
 
-/** If another process creates the Secret first, its keys are used. */
+/** Creates the Secret, or returns the existing one if another process was first. */
 async function createOrTake(
   cluster: ClusterPort,
   request: Parameters<ClusterPort["create"]>[0],

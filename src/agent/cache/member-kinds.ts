@@ -60,7 +60,12 @@ export class MemberKinds {
     return this.#gone;
   }
 
-  /** @param unknown Kinds that were not served at checkout, so that the keys of their objects are a guess. */
+  /**
+   * Returns the member watches for the revision and the inventory.
+   *
+   * @param unknown Kinds that were not served at checkout, so that the scope of their objects is a
+   * guess.
+   */
   async select(
     index: RevisionIndex,
     unknown: readonly Pick<ObjectId, "group" | "kind">[],
@@ -174,7 +179,10 @@ function whyUnseen(state: FollowingState | undefined): string | undefined {
   return state?.reason || "the initial list is still in progress";
 }
 
-/** A kind is gone if no CRD defines it and no aggregated server has its group. A CRD outlives the last of its objects. */
+/**
+ * A kind is removed if no CRD defines it and no aggregated API server has its group. A CRD is
+ * deleted only after its last object.
+ */
 async function isKindGone(cluster: ClusterPort, kindText: string): Promise<boolean> {
   const { group, kind } = parseKind(kindText);
   try {

@@ -30,8 +30,8 @@ export class OwnedLists {
   }
 
   /**
-   * @param object Freshly read.
-   * @param cached The reading from before this round.
+   * @param object The custom resource, freshly read.
+   * @param cached Its rollout status from before this round.
    */
   async read(
     object: JsonObject,
@@ -69,13 +69,16 @@ export class OwnedLists {
   }
 }
 
-/** `undefined` for a resource that is known to run nothing, which most do. */
+/**
+ * Returns `undefined` for a resource that is known to own no workloads, which is the usual case.
+ */
 export function describeOwned(
   descendants: readonly JsonObject[],
   failures: readonly ListFailure[],
   templateSource: JsonObject | undefined,
 ): Owned | undefined {
-  // A custom kind that cannot be listed may have nothing to do with this resource.
+  // Failed lists of custom kinds are ignored, because such a kind may be unrelated to this
+  // resource.
   const own = failures.filter(({ selection: { apiVersion, kind } }) =>
     isBuiltInKind({ apiVersion, kind }),
   );

@@ -117,10 +117,11 @@ export class OwnedObjects {
   }
 
   /**
-   * What a custom resource owns. From now on its key is enqueued when that changes.
+   * Returns what a custom resource owns, and enqueues its key from now on when that changes.
    *
    * @param resource It is not tracked if it is `undefined` or has no namespaces to search.
-   * @param findLive The stack's own view of an object, which shows its writes before these watches do.
+   * @param findLive Reads the stack's cache, which shows the stack's own writes before these
+   * watches do.
    */
   track(
     key: ObjectKey,
@@ -138,7 +139,9 @@ export class OwnedObjects {
     return describeOwned(this.#index.findDescendants(uid), failures, template);
   }
 
-  /** Says which custom resources are judged by their status alone, for lack of a permission. */
+  /**
+   * Warns about namespaces in which a missing permission hides the workloads of custom resources.
+   */
   findLints(): readonly Lint[] {
     this.#lints ??= this.#describeForbidden();
     return this.#lints;
@@ -228,7 +231,10 @@ export class OwnedObjects {
     return [{ where: "permissions", what }];
   }
 
-  /** An unreadable owner may belong to anyone. Operators name what they create after the resource, so its name tells. */
+  /**
+   * The owner of an unreadable object is unknown. Operators name what they create after the custom
+   * resource, so the names are compared.
+   */
   #mayHideWorkloads(selection: Selection, namespace: string): boolean {
     if (workloadsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))) {
       return true;
@@ -243,7 +249,7 @@ export class OwnedObjects {
   }
 }
 
-/** The API of a kind that is not in the stack must not fail a pass. */
+/** An API error for a kind outside the stack must not fail the pass. */
 function asUnknown(error: unknown): undefined {
   if (!(error instanceof ClusterError)) throw error;
 }

@@ -12,10 +12,10 @@ import { SLOW_REASON } from "../runtime/slow-requests.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
 
-/** Referenced objects that are watched by name. */
+/** The most referenced objects that are watched by name. */
 const NAMED_MAX = 500;
 
-/** How long an unreadable object is not read again. */
+/** How long to wait before reading an unreadable object again. */
 const RETRY_MS = 60_000;
 
 /** Tracks the Secrets and ConfigMaps whose changes restart the stack's workloads. */
@@ -24,7 +24,7 @@ export class References {
   readonly #watches: Watches;
   readonly #followed = new Map<ObjectKey, JsonObject>();
   readonly #read = new Map<ObjectKey, SourceReading>();
-  /** What GETs found out about objects that no watch shows. Their data is not kept. */
+  /** Results of GETs for objects that no watch covers, without their data. */
   readonly #remembered = new Map<ObjectKey, SourceReading>();
   readonly #retryAtMs = new Map<ObjectKey, number>();
   #used: ReadonlySet<ObjectKey> = new Set();

@@ -7,7 +7,10 @@ import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
-/** The watches for `RolloutReading.related`, which depend on the live state of each object. */
+/**
+ * Tracks the watches for the other objects that a rollout is assessed by. Which ones are needed
+ * depends on each object's live state.
+ */
 export class RelatedObjects {
   readonly #watches: Watches;
   readonly #selections = new Map<ObjectKey, readonly Selection[]>();
@@ -33,7 +36,10 @@ export class RelatedObjects {
     return this.#readers.get(`${kind} ${namespace}`);
   }
 
-  /** `undefined` unless every watch is synced: some of the pods say nothing about the lowest version. */
+  /**
+   * Returns `undefined` unless every required watch is synced, because the lowest running version
+   * cannot be found from a subset of the pods.
+   */
   track(key: ObjectKey, related: Related | undefined): readonly JsonObject[] | undefined {
     for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeText(each), key);
     this.#selections.delete(key);

@@ -6,10 +6,13 @@ import type { Sighting } from "../../core/object/sighting.ts";
 import type { Following } from "../../ports/cluster-port.ts";
 import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
 
-/** What the stack's own requests revealed, until the watches catch up. */
+/** Keeps the responses to the stack's own requests until the watches catch up. */
 export class Responses {
   readonly #written = new Map<ObjectKey, JsonObject>();
-  /** Not found by a GET. This can only hold other objects: a create reads again first. */
+  /**
+   * Objects that a GET did not find. A stale entry can only hold other objects, because a create
+   * reads again first.
+   */
   readonly #absent = new Set<ObjectKey>();
 
   get written(): ReadonlyMap<ObjectKey, JsonObject> {
@@ -59,7 +62,10 @@ export class Responses {
     return this.#absent.has(key) ? { kind: "absent" } : undefined;
   }
 
-  /** Our own write while the watches lag behind it. After that only they count, even if the object is gone. */
+  /**
+   * Returns our own write while the watches lag behind it. Afterwards it returns what they show,
+   * even if the object is gone.
+   */
   newest(key: ObjectKey, watches: readonly Following[]): JsonObject | undefined {
     const seen = watches
       .map((each) => each.state().objects.get(key))

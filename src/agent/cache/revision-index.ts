@@ -31,7 +31,9 @@ export interface RevisionIndex {
   /** The kinds of autoscaler that could scale an object, in each namespace. */
   readonly autoscalers: readonly Omit<ObjectId, "name">[];
   readonly references: readonly Reference[];
-  /** Targets of edges that are not in Git. They gate, but are never written. */
+  /**
+   * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
+   */
   readonly outerTargets: readonly ObjectId[];
   readonly versionGated: ReadonlySet<ObjectKey>;
 }
@@ -39,7 +41,7 @@ export interface RevisionIndex {
 /** A Secret or ConfigMap that a workload uses. */
 interface Reference {
   readonly id: ObjectId;
-  /** The workload asks for restarts, whatever labels the referenced object has. */
+  /** Whether the workload opts in to restarts, regardless of the referenced object's labels. */
   readonly isRequested: boolean;
 }
 

@@ -7,13 +7,16 @@ import { listKey } from "../../core/restart/source-view.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 
-/** Secrets that are read for one edit. */
+/** The most Secrets that are read after a new edit. */
 const READS_MAX = 500;
 
 /** Reads the Secrets that the stack's workloads use and no watch shows, because a live edit may contain their values. */
 export class UnwatchedSecrets {
   readonly #ports: Pick<StackPorts, "cluster" | "digest">;
-  /** Digests of the edits that they were last read for, so that lasting drift sends no further requests. */
+  /**
+   * Digests of the edits that caused the last read, so that lasting drift sends no further
+   * requests.
+   */
   #edits: ReadonlySet<string> = new Set();
 
   constructor(ports: Pick<StackPorts, "cluster" | "digest">) {
@@ -30,7 +33,7 @@ export class UnwatchedSecrets {
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !look.members.has(objectKey(id)))
       .filter((id) => look.sources?.followed.has(objectKey(id)) !== true)
-      // Where their list is forbidden, each read would be too.
+      // If listing Secrets is forbidden in a namespace, reading them would be too.
       .filter((id) => look.sources?.lists.get(listKey(id)) === "");
     if (ids.length === 0) return [];
     const edits = plan.active

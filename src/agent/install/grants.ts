@@ -5,11 +5,13 @@ import { objectKey } from "../../core/object/object-id.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 
 /**
- * Whether a user can write or bind a role without `escalate` or `bind`, because it holds all that the role grants.
+ * Whether a user already has every permission in a role, and so can write or bind it without
+ * `escalate` or `bind`.
  *
  * @param denied The missing `escalate` or `bind`, which names the role.
  * @throws {ClusterError}
- * @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
+ * @see
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 export async function holdsRole(
   denied: Permission,

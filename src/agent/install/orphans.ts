@@ -21,11 +21,11 @@ import { memberLabel } from "../runtime/selections.ts";
 
 /** An object of a stack that is no longer in Git. */
 interface Orphan extends ObjectId {
-  /** From its annotation. */
+  /** The mode in the object's annotation. */
   readonly ownMode?: Mode | undefined;
 }
 
-/** What the cluster holds of a stack besides the objects in Git. */
+/** A stack's objects and recorded kinds in the cluster, apart from the objects in Git. */
 export interface Leftovers {
   readonly leaving: readonly Orphan[];
   /** The kinds in the inventory. */

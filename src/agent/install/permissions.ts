@@ -38,7 +38,7 @@ import type { Leftovers } from "./orphans.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
 
-/** What decides the permissions of a stack. */
+/** The inputs from which a stack's permissions are computed. */
 export interface StackContent extends Leftovers {
   readonly stack: StackConfig;
   readonly desired: Pick<Desired, "manifests" | "graph">;
@@ -151,7 +151,10 @@ function stateNeeds(
   return needs;
 }
 
-/** A CRD says whether its kind reports `observedGeneration`. The lists tell a removed API from an unavailable one. */
+/**
+ * A CRD shows whether its kind reports `observedGeneration`. Lists of CRDs and APIServices
+ * distinguish a removed API from an unavailable one.
+ */
 function definitionNeeds(
   { desired, leaving, recordedKinds = [] }: StackContent,
   resources: Resources,
@@ -217,7 +220,10 @@ function podNeeds(id: ObjectId, body: JsonObject): readonly Need[] {
   );
 }
 
-/** A claim's StorageClass says whether it binds late, and a custom resource's pods may tell its version. */
+/**
+ * A claim's StorageClass shows whether it binds late, and a custom resource's pods may show its
+ * running version.
+ */
 function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
   const { versionPaths } = compileHealth(stack.health);
   const gated = findVersionGated(desired.graph.edges);
@@ -239,7 +245,10 @@ function relatedNeeds({ stack, desired }: StackContent): readonly Need[] {
   });
 }
 
-/** A custom resource is judged by what it owns. The kinds between it and its workloads are usually of its own API group. */
+/**
+ * A custom resource's health depends on the workloads that it owns. Intermediate owners are usually
+ * in the resource's API group.
+ */
 function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly Need[] {
   const { health } = compileHealth(stack.health);
   const ids = desired.manifests.map(({ id }) => id);
@@ -292,8 +301,11 @@ function restartNeeds(manifest: Manifest, { secrets, associations }: StackConfig
 }
 
 /**
- * An account that holds the permissions of a role may grant them without these verbs, which `holdsRole` tests.
- * @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
+ * An account that has all permissions of a role may grant them without these verbs;
+ * `hasAllPermissionsOfRole` tests that.
+ *
+ * @see
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 function grantNeeds({ id, body }: Manifest): readonly Need[] {
   if (id.group !== RBAC_GROUP) return [];
@@ -348,7 +360,10 @@ function unreadyNeeds({ desired, leaving }: StackContent): readonly Need[] {
   return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
 }
 
-/** Before a prune, the agent asks whether any pod uses the object. Without these, it goes by the stack's own rollouts. */
+/**
+ * Before a prune, the agent checks whether any pod uses the object. Without these permissions, it
+ * checks only the stack's own rollouts.
+ */
 function podUserNeeds({ stack, desired, leaving }: StackContent): readonly Need[] {
   if (!stack.prune.isEnabled) return [];
   const used = [...desired.manifests.map(({ id }) => id), ...leaving].filter((id) =>
@@ -395,7 +410,7 @@ function tenantDependentNeeds(
     .flatMap(({ dependent }) => readinessNeeds(dependent, stack));
 }
 
-/** For an object outside the stack. */
+/** The permissions to assess the readiness of an object outside the stack. */
 function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly Need[] {
   const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
   return [
@@ -406,8 +421,9 @@ function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly Need[] 
 }
 
 /**
- * The API server lets only those write an admission policy or its binding who may read its parameters. For a policy it asks about
- * the literal name `*`, which grants no real object.
+ * To write an admission policy or its binding, a user must be able to read its parameters. For a
+ * policy, the API server checks the literal name `*`, which grants access to no real object.
+ *
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
  */
 function parameterNeeds({ desired }: StackContent): readonly Need[] {

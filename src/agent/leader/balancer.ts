@@ -12,7 +12,7 @@ export class StackBalancer {
   readonly #members: Membership;
   readonly #stacks: number;
   readonly #clock: ClockPort;
-  /** Includes Leases that are being acquired, because all stacks ask at the same time. */
+  /** Includes Leases that are being acquired, because all stacks try at the same time. */
   readonly #held = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
   #keepsAllUntilMs = 0;

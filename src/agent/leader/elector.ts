@@ -5,12 +5,18 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { orWarning } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 
-/** Half of the time for which a renewal allows writes. */
+/**
+ * Half of the time for which a renewal allows writes, so that one failed renewal does not stop
+ * them.
+ */
 const RENEW_MS = 4_000;
 
-/** A standby counts the expiry from when it sees a renewal, so it reads this often while one is due. */
+/**
+ * A standby measures the expiry from when it sees a renewal, so it polls at this interval while a
+ * renewal is due.
+ */
 const POLL_MS = 1_000;
-/** After a failed renewal, while the Lease still lasts. */
+/** The delay after a failed renewal, while the Lease is still valid. */
 const RETRY_MS = 1_000;
 
 /** Shown as the holder while a free Lease is left to others. */
@@ -24,11 +30,17 @@ interface ElectorOptions {
   readonly log: LogPort;
   /** `resumed`: an overdue renewal succeeded, and no other process held the Lease in between. */
   readonly onChange: (change: "acquired" | "lost" | "resumed") => void;
-  /** The cluster may have been rebuilt or restored, which leaves watches silent. */
+  /**
+   * Called when the cluster may have been rebuilt or restored from a backup, which watches do not
+   * report.
+   */
   readonly onReset?: () => void;
 }
 
-/** Decides whether this process may write a stack. It leads until it takes part in an election. */
+/**
+ * Decides whether this process may write a stack. Until the first `acquire`, it counts as the
+ * leader.
+ */
 export class LeaderElector {
   readonly #options: ElectorOptions;
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
@@ -92,7 +104,7 @@ export class LeaderElector {
     if (isAcquired || !wasLeader) this.#options.onChange(isAcquired ? "acquired" : "resumed");
   }
 
-  /** Calls `renew` at the renewal interval until the signal. */
+  /** Calls `renew` at the renewal interval until the signal aborts. */
   async repeat(renew: () => Promise<void>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await pause(this.#options.clock, this.#nextAttemptMs, signal);

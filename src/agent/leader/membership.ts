@@ -38,7 +38,10 @@ export class Membership {
     this.#options = options;
   }
 
-  /** This replica's part of the stacks. The parts of all replicas add up to `total`, and differ by at most one. */
+  /**
+   * The number of stacks that this replica should lead. The shares of all replicas add up to
+   * `total`, and differ by at most one.
+   */
   shareOf(total: number): number {
     const peers = this.#livePeers();
     const rank = peers.filter(({ id }) => id < this.#options.lease.replicaId).length;
@@ -60,7 +63,7 @@ export class Membership {
     this.#webhooks += 1;
   }
 
-  /** Sends heartbeats until the signal, then leaves the group. */
+  /** Sends heartbeats until the signal aborts, then leaves the group. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, lease } = this.#options;
     while (!signal.aborted) {

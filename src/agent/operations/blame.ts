@@ -23,15 +23,15 @@ import { type BlameInput, describeBlame } from "../../core/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
-/** What one stack knows of an object that somebody asks about. */
+/** One stack's result for the object that `blame` names. */
 export type BlameAnswer =
   | { readonly kind: "found"; readonly blame: Blame }
-  /** Git has it, the cluster does not. */
+  /** The object is in Git, but not in the cluster. */
   | { readonly kind: "missing"; readonly id: string; readonly stack: string }
-  /** It is there, and this stack has nothing to do with it. */
+  /** The object exists, but this stack does not manage it. */
   | { readonly kind: "unmanaged"; readonly id: string }
   | { readonly kind: "unreadable"; readonly id: string; readonly reason: string }
-  /** Neither Git nor the cluster has it; or nobody knows what Git has. */
+  /** The object is neither in Git nor in the cluster, or Git cannot be read. */
   | UnknownAnswer;
 
 export interface UnknownAnswer {
@@ -41,9 +41,10 @@ export interface UnknownAnswer {
 }
 
 /**
- * Reads one object freshly and says who owns what of it. Writes nothing.
+ * Reads one object and describes who owns each of its fields. Writes nothing.
  *
- * @param asked As typed: the namespace may be left out, then it is that of Git's only such object, or of the stack.
+ * @param requested Without a namespace, the only matching object in Git is used, or else the
+ * stack's namespace.
  * @throws {ClusterError}
  */
 export async function blameObject(stack: Reconciler, asked: ObjectId): Promise<BlameAnswer> {
@@ -77,7 +78,10 @@ async function blameLive(
   return { kind: "found", blame: describeBlame(input) };
 }
 
-/** A value that is not from Git may be pasted from any Secret that the agent would watch. */
+/**
+ * Collects secret values for masking. A value that is not from Git may have been pasted from any
+ * Secret that the agent watches.
+ */
 async function readSecrets({ cache, otherStacks, source: { active } }: Reconciler): Promise<void> {
   try {
     if (active !== undefined) {
@@ -85,13 +89,16 @@ async function readSecrets({ cache, otherStacks, source: { active } }: Reconcile
       await cache.observe(desired, { unknownKinds, unmanaged: [], mayWrite: false });
     }
   } catch (error) {
-    // A user who may read only this object still gets an answer.
+    // A user who may read only this object still gets a result.
     if (!(error instanceof ClusterError)) throw error;
   }
   await otherStacks.readSecrets();
 }
 
-/** What the object is judged by: the commit that it was last applied at, as drift is; and what is given up of it. */
+/**
+ * The desired object and its unmanaged paths. As for drift, the baseline is the commit that the
+ * object was last applied from.
+ */
 async function readGit(
   stack: Reconciler,
   live: JsonObject,
@@ -112,7 +119,10 @@ async function readGit(
   };
 }
 
-/** What is not ours yet, and what the repository cannot tell, is judged by Git's newest. */
+/**
+ * The manifest that was last applied. Falls back to the newest one if the object is not a member
+ * yet, or the earlier commit cannot be read.
+ */
 async function readApplied(
   stack: Reconciler,
   live: JsonObject,
@@ -141,7 +151,7 @@ function findManifest(manifests: readonly Manifest[], asked: ObjectId): Manifest
   return alike.length === 1 ? alike[0] : undefined;
 }
 
-/** `undefined` when the cluster serves no such kind, and Git does not have it either. */
+/** Returns `undefined` if the object is not in Git and the cluster does not serve its kind. */
 async function findRef(
   stack: Reconciler,
   asked: ObjectId,

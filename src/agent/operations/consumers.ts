@@ -5,15 +5,16 @@ import { describeConsumers } from "../../core/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type UnknownAnswer, unknownAnswer } from "./blame.ts";
 
-/** Who of one stack uses a Secret or ConfigMap; or why nobody knows what Git has. */
+/** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
 export type ConsumersAnswer =
   | { readonly kind: "known"; readonly answer: StackConsumers }
   | UnknownAnswer;
 
 /**
- * Says which workloads of the stack use a Secret or ConfigMap, and what another content of it does. Reads the source once.
+ * Finds the stack's workloads that use a Secret or ConfigMap, and whether a change to it restarts
+ * them. Fetches the source once.
  *
- * @param asked Its namespace may be left out: then it is that of the stack.
+ * @param requested Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
 export async function findConsumers(stack: Reconciler, asked: ObjectId): Promise<ConsumersAnswer> {

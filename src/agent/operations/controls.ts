@@ -2,10 +2,10 @@ import { type Suspension, withRevision } from "../../core/inventory/stack-parent
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
- * Notes in the stack's parent that a person holds the stack still, or does so no more (`undefined`). Whoever holds the stack
- * reads it there.
+ * Writes a suspension to the state ConfigMap, where the leader reads it. `undefined` resumes the
+ * stack.
  *
- * @throws {ClusterError} when the parent cannot be written.
+ * @throws {ClusterError}
  */
 export async function suspendStack(
   stack: Reconciler,
@@ -19,12 +19,12 @@ export async function suspendStack(
 }
 
 /**
- * Notes in the stack's parent that a person wants what the brake holds up at the tip deleted. Whoever holds the stack reads it
- * there.
+ * Records in the state ConfigMap that the user confirms the deletes that the prune limit holds at
+ * the tip.
  *
- * @param revision The tip, or how it begins.
- * @returns whether that is the tip.
- * @throws {ClusterError} when the parent cannot be written.
+ * @param revision The tip's SHA, or a prefix of it.
+ * @returns false if that is not the tip.
+ * @throws {ClusterError}
  */
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
   await stack.source.fetch();
@@ -35,10 +35,11 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
 }
 
 /**
- * Records the tip as the stack's revision, so that the leader applies it even if it is older than the previous one.
+ * Records the tip as the stack's revision, so that the leader applies it even if it is older than
+ * the previous one.
  *
- * @param revision The tip, or how it begins.
- * @returns whether that is the tip.
+ * @param revision The tip's SHA, or a prefix of it.
+ * @returns false if that is not the tip.
  * @throws {ClusterError}
  */
 export async function confirmReset(

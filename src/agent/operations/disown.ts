@@ -13,10 +13,10 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
 
 /**
- * Takes from a Secret or ConfigMap the ownerReferences that Wave put there for workloads of the stack, because a person asks for it.
- * Nothing else of it is written, and no other owner goes.
+ * Removes the ownerReferences that Wave added to a Secret or ConfigMap for this stack's workloads.
+ * Other owners and fields stay as they are.
  *
- * @param asked Its namespace may be left out: then it is that of the stack.
+ * @param requested Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
 export async function disownSource(
@@ -60,7 +60,10 @@ async function disownOnce(
 
 const NOTHING = { disowned: [], finalizers: [], kept: [] } as const;
 
-/** The workload that a reference means, where it is one of the stack; another one of its name is none. */
+/**
+ * Returns the workload that an owner reference names, if its uid matches and it is a member of the
+ * stack.
+ */
 async function readOwner(
   { ports, rules }: Reconciler["setup"],
   { kind, name, uid }: WaveOwner,

@@ -4,7 +4,10 @@ import { memberLabel } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "../state/store.ts";
 
-/** What a stack leaves in a cluster, under its current and earlier names. */
+/**
+ * What identifies a stack in a cluster: the state ConfigMaps and ApplySet ids of its current and
+ * earlier names.
+ */
 export interface StackTraces {
   readonly name: string;
   readonly parents: readonly ObjectId[];

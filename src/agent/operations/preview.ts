@@ -10,9 +10,11 @@ import { addDiffs } from "../planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
- * What the next pass would do: the same look and the same decision, without the acts. Dry runs are asked, nothing is
- * written, neither to the cluster nor to the repository. When nothing could be looked at, no object is in it: what an
- * earlier run left is no plan. Nor is what is in force one of a ref that the repository does not have, or does not tell.
+ * Plans the next pass without executing it. It sends dry runs, but writes to neither the cluster
+ * nor the repository.
+ *
+ * The result lists no objects if no plan could be made, or if the requested ref cannot be read. A
+ * stored status or the active revision would otherwise be mistaken for the plan.
  */
 export async function previewStack(
   stack: Reconciler,
@@ -35,9 +37,9 @@ export async function previewStack(
 }
 
 /**
- * How the cluster differs from Git now, and the reverted changes that Git has not adopted. Writes nothing.
+ * The current drift, and the reverted changes that Git has not adopted. Writes nothing.
  *
- * @throws {ClusterError} when the parent cannot be read.
+ * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
 export async function findDifferences(stack: Reconciler): Promise<StackDifferences> {
   const earlier = await stack.state.readStatus();
@@ -58,19 +60,23 @@ function isAdopted(
   return manifest !== undefined && isSaidByGit(drift, manifest);
 }
 
-/** What an adopt edit of a stack may be made of. Values of the drifts are the real ones: not to be shown. */
+/**
+ * The input of `adopt` for one stack. The drifts have unmasked values, which must not be printed.
+ */
 export interface Adoptable {
   readonly status: StackStatus;
-  /** Of the revision in force. */
+  /** The manifests of the active revision. */
   readonly manifests: readonly Manifest[];
-  /** What differs now, is neither ignored nor allowed, and is not said by Git by now. */
+  /** Current drift that is not ignored or allowed, and that Git has not adopted yet. */
   readonly drifts: readonly Drift[];
 }
 
-/** Classes in which Git and the cluster say the same. */
+/** Drift classes in which the live value equals the one in Git. */
 const EQUAL: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
 
-/** Looks at a stack for differences that Git could take over. Writes nothing. @throws {ClusterError} */
+/**
+ * Finds the drift of a stack that could be copied into Git. Writes nothing. @throws {ClusterError}
+ */
 export async function findAdoptable(stack: Reconciler): Promise<Adoptable> {
   await stack.source.fetch();
   const { status, drifts } = await stack.pass({ isPreview: true });

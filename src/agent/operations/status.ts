@@ -5,9 +5,10 @@ import { withSuspension } from "../../core/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
- * The status that an agent last wrote, with how old it may be; `undefined` when no agent has written one.
+ * The stored status, with whether an agent is keeping it current. `undefined` if no agent has
+ * written one.
  *
- * @throws {ClusterError} when the parent cannot be read.
+ * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
 export async function readWatchedStatus(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();

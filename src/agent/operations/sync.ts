@@ -10,7 +10,7 @@ import { runStack } from "../reconcile/loop.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 
-/** How often a running holder's status is looked at while we wait for it, in milliseconds. */
+/** How often the status is read while another agent holds the Lease. */
 const HOLDER_POLL_MS = 1_000;
 
 /** The time that a request gets even if the timeout has almost passed. */
@@ -24,16 +24,16 @@ interface SyncOptions {
   readonly lease: LeasePort;
   readonly isOnePass: boolean;
   readonly timeoutMs: number;
-  /** A person confirmed for this tip what the brake of pruning holds up. */
+  /** Whether the user confirmed the deletes that the prune limit holds at this tip. */
   readonly hasConfirmed: boolean;
   readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
 }
 
 /**
- * Brings one stack in sync once: until nothing moves any more by itself, or the time-out. When an agent holds the stack's
- * Lease it does the work, and its status is waited for.
+ * Syncs one stack until it can make no more progress, or until the time-out. If an agent holds the
+ * stack's Lease, this waits for that agent's status instead.
  *
- * @throws {ClusterError} when the cluster as a whole refuses.
+ * @throws {ClusterError} for an API error that affects the whole stack.
  */
 export async function syncStack(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   const answered = await waitForHolder(stack, options);
@@ -46,7 +46,7 @@ export async function syncStack(stack: Reconciler, options: SyncOptions): Promis
   });
 }
 
-/** Exactly one pass on the branch's present tip. */
+/** Runs exactly one pass on the current tip. */
 async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   await stack.source.fetch();
   const outcome = await stack.pass({ isOnly: true });
@@ -82,9 +82,10 @@ async function syncToRest(stack: Reconciler, options: SyncOptions): Promise<Stac
 }
 
 /**
- * What the holder of the Lease came to; `undefined` once the Lease is ours, at once or because its holder is gone.
+ * Waits for the Lease holder's final status. Returns `undefined` as soon as this process acquires
+ * the Lease.
  *
- * @throws {ClusterError} `conflict` if the holder has reported nothing about this commit in time.
+ * @throws {ClusterError} `conflict` if the holder reports nothing about this commit in time.
  */
 async function waitForHolder(
   stack: Reconciler,
@@ -119,7 +120,7 @@ async function waitForHolder(
   );
 }
 
-/** What the holder's status gives as the reason why it has not finished. */
+/** Finds the reason in the holder's status why it has not finished. */
 function explainDelay(status: StackStatus | undefined): string | undefined {
   if (status?.notEnforcing !== undefined) {
     return `it is ${explainNotEnforcing(status.notEnforcing)}`;
@@ -131,7 +132,10 @@ function explainDelay(status: StackStatus | undefined): string | undefined {
   return undefined;
 }
 
-/** The first request may wait for a credential plugin, or for a server that asked for a long delay. */
+/**
+ * Limits the time of a request. The first one may wait for a credential plugin, or for a server
+ * that asked for a long delay.
+ */
 export async function withTimeout<Result>(
   request: Promise<Result>,
   timeoutMs: number,
@@ -146,7 +150,10 @@ export async function withTimeout<Result>(
   });
 }
 
-/** A holder that was killed left a status, too: only one that renewed its Lease since (`isAlive`) still looks after it. */
+/**
+ * Returns the holder's status if it is final. A killed holder leaves a status too, so it counts
+ * only if the Lease has been renewed since (`isAlive`).
+ */
 async function askHolder(
   stack: Reconciler,
   { onStatus, hasConfirmed }: SyncOptions,
@@ -176,7 +183,10 @@ async function beginToWait(stack: Reconciler, holder: string): Promise<void> {
   await stack.source.fetch();
 }
 
-/** What the repository refused us belongs to the answer, whoever wrote the status. */
+/**
+ * Adds this process's own errors, such as a failed fetch, to a status that another agent may have
+ * written.
+ */
 function withOwnRefusals(stack: Reconciler, status: StackStatus): StackStatus {
   const own = stack.errors
     .list()

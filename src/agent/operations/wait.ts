@@ -10,7 +10,10 @@ const POLL_MS = 1_000;
 
 export interface WaitProgress {
   readonly status: StackStatus;
-  /** The active revision is the commit or a descendant. `undefined` until the repository has answered. */
+  /**
+   * Whether the active revision is the commit or a descendant. `undefined` until the repository has
+   * responded.
+   */
   readonly hasCommit: boolean | undefined;
   readonly isRolledOut: boolean;
 }
@@ -22,8 +25,8 @@ interface WaitOptions {
 }
 
 /**
- * Follows a stack's stored status until the commit or a descendant is rolled out. A stall does not end the wait, because it
- * may clear, or a later commit may fix it.
+ * Polls a stack's stored status until the commit or a descendant is rolled out. A stall does not
+ * end the wait, because it may clear, or a later commit may fix it.
  *
  * @throws {AgentError} that a retry would not fix.
  */

@@ -11,7 +11,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "../siblings/other-stacks.ts";
 
-/** How long an answer lasts, and so how often a held stack reads its dependencies. */
+/** How long a result is reused, and so how often a held stack reads its dependencies. */
 const ANSWER_MS = 2_000;
 
 /**
@@ -40,14 +40,15 @@ export class StackDependencies {
   readonly #stacks: readonly StackConfig[];
   #answer: Answer | undefined;
   #isReading = false;
-  /** What the current pass was told, if it asked. */
+  /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
   #waits: readonly StackWait[] = [];
   #opened: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    // Indirect ones count too: a stack in between has rolled out at once if a commit does not change it.
+    // Indirect dependencies count too, because a stack in between is rolled out at once if a commit
+    // does not change it.
     this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
   }
 
@@ -73,7 +74,7 @@ export class StackDependencies {
       : undefined;
   }
 
-  /** Starts a pass with the last answer, if it still holds. */
+  /** Starts a pass with the last result, if it is still valid. */
   begin({ revision }: Desired): readonly StackWait[] | "unread" {
     if (this.#stacks.length === 0) return this.#waits;
     this.#passAtMs = this.#parts.setup.ports.clock.now();

@@ -23,7 +23,7 @@ const CHECK_MS = 1_000;
 /** Reading other stacks may take requests. */
 const CHECK_OTHERS_MS = 5_000;
 const BACKOFF: Backoff = { firstMs: 60_000 };
-/** After this long without a known state, the healthy time starts again. */
+/** If the health is unknown for this long, the healthy period starts again. */
 const UNKNOWN_MS_MAX = 30_000;
 
 interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
@@ -36,7 +36,10 @@ interface Target extends PromoteConfig {
   readonly git: PromotionPort;
 }
 
-/** Promotes the active revision once it has been healthy for `promote.after`. Only time that this leader has watched counts. */
+/**
+ * Promotes the active revision once it has been healthy for `promote.after`. Only time observed by
+ * this leader counts.
+ */
 export class Promoter {
   readonly #parts: Parts;
   readonly #target: Target | undefined;
@@ -65,7 +68,7 @@ export class Promoter {
     this.#status = isDone(stored) && stored?.branch === this.#target?.branch ? stored : undefined;
   }
 
-  /** Called after each pass, so that trouble between two checks is not missed. */
+  /** Called after each pass, so that a short unhealthy period between two checks is not missed. */
   notePass(): void {
     if (this.#healthy === undefined) return;
     if (findObstacle(this.#parts.currentStatus(), this.#healthy.commit) !== undefined) {
@@ -112,7 +115,8 @@ export class Promoter {
       if (nowMs < dueAtMs) return { state: "waiting", dueAt: formatTime(dueAtMs) };
       if (nowMs < this.#retryAtMs && this.#status?.commit === commit) return undefined;
       return await this.#promote(target, commit).finally(() => {
-        // The passes kept watching, so a slow push does not start the time again.
+        // Passes kept checking the health during the push, so a slow push does not restart the
+        // healthy period.
         if (this.#healthy !== undefined) this.#healthy.seenAtMs = clock.now();
       });
     } catch (error) {
@@ -197,7 +201,10 @@ function isDone(status: PromotionStatus | undefined): boolean {
   return status?.state === "promoted" || status?.state === "proposed";
 }
 
-/** A skipped object counts as in sync, but has not tested the commit. */
+/**
+ * Returns why a stack blocks the promotion. A skipped object counts as in sync, but has not tested
+ * the commit.
+ */
 function findObstacle(status: StackStatus, commit: string): string | undefined {
   const stack = `stack ${status.name}`;
   if (status.suspended !== undefined) return `${stack} is suspended`;

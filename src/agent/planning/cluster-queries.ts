@@ -52,7 +52,7 @@ export type ClusterQuery = Query<
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
 
-/** Decides which other objects belong to a rollout. */
+/** What is needed to find the other objects that belong to a rollout. */
 interface RolloutScope {
   readonly paths: VersionPaths;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
@@ -61,7 +61,7 @@ interface RolloutScope {
   readonly managers: readonly string[];
 }
 
-/** Answers a query about one object. An API error is an answer too. */
+/** Runs a query about one object. An API error is returned as part of the result. */
 export async function queryCluster(
   query: ClusterQuery,
   ports: Ports,
@@ -171,7 +171,7 @@ async function readWarning(
     const events = await cluster.list({
       apiVersion: "v1",
       kind: "Event",
-      // Events about cluster-scoped objects are kept there.
+      // Events about cluster-scoped objects are in the default namespace.
       namespace: ref.id.namespace || "default",
       labelSelector: "",
       name: "",

@@ -15,7 +15,7 @@ const TARGETS_MAX = 100;
 
 const CONCURRENCY = 16;
 
-/** An answer this young opens a gate without another request. */
+/** A result younger than this can open a gate without another request. */
 const FRESH_MS = 5_000;
 
 const POLL_MS_MIN = 100;
@@ -40,7 +40,7 @@ export class ExternalTargets {
     this.#setup = setup;
   }
 
-  /** What is known without a request. */
+  /** The cached results. Sends no request. */
   read(): Map<string, ExternalReading> {
     const { config, ports } = this.#setup;
     const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
@@ -71,7 +71,7 @@ export class ExternalTargets {
     for (const key of this.#targets.keys()) if (!wanted.has(key)) this.#targets.delete(key);
   }
 
-  /** Polls until the signal, and calls back when an answer changes. */
+  /** Polls until the signal aborts, and calls `onChange` when a result changes. */
   async poll(signal: AbortSignal, onChange: () => void): Promise<void> {
     const { allow, pollMs } = this.#setup.config.external;
     const { clock } = this.#setup.ports;

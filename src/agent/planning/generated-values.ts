@@ -39,7 +39,10 @@ export class GeneratedValues {
     }
   }
 
-  /** Adds the objects whose values differ from the previous call to `changed`. */
+  /**
+   * Returns the snapshot with live values in its generated fields. Objects whose values differ from
+   * the previous call are added to `changed`.
+   */
   keepIn(look: Look, changed: Set<ObjectKey>): Look {
     const { desired } = look;
     if (this.#active?.desired !== desired) {

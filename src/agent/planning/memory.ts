@@ -8,7 +8,7 @@ import { NO_MEMORY, type ObjectMemory } from "../../core/plan/model/look.ts";
 
 export type FightTexts = Pick<StackParent, "fights" | "restarts">;
 
-/** What the planner remembers about each object, and the part of it that the state ConfigMap stores. */
+/** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class Memory {
   readonly #onChange: (key: ObjectKey) => void;
   readonly #entries = new Map<ObjectKey, ObjectMemory>();
@@ -52,7 +52,7 @@ export class Memory {
     );
   }
 
-  /** Retries that were due at that time have been planned. */
+  /** Marks the retries that were due at this time as planned. */
   notePlanned(atMs: number): void {
     this.#plannedAtMs = atMs;
   }

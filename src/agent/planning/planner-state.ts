@@ -32,10 +32,16 @@ import { Snapshot } from "./snapshot.ts";
 /** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
 const ROUNDS_MAX = 12;
 
-/** A full plan of a large stack takes seconds. Leases, probes and other stacks get a turn after this many objects. */
+/**
+ * A full plan of a large stack takes seconds. It yields to the event loop after this many objects,
+ * so that Leases, probes and other stacks keep running.
+ */
 const STEPS_AT_ONCE = 200;
 
-/** It has no kind, so its keyed digest appears on no workload and stays secret. */
+/**
+ * The content whose keyed digest seals receipts. It has no kind, so that digest appears on no
+ * workload and stays secret.
+ */
 const NO_CONTENT = {};
 
 interface Parts extends QueryParts {
@@ -62,7 +68,10 @@ interface PlanOptions {
   readonly writing?: readonly ObjectKey[];
 }
 
-/** Feeds the planner: observes the cluster, answers its queries, and keeps what stays true between passes. */
+/**
+ * Drives the planner: observes the cluster, runs its queries, and keeps the state that lasts
+ * between passes.
+ */
 export class PlannerState {
   readonly external: ExternalTargets;
   readonly receipts: Receipts;
@@ -76,7 +85,7 @@ export class PlannerState {
   readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
   /** Objects outside the stack that hold one of its writes. */
   #blocking: readonly ObjectRef[] = [];
-  /** Changed since `learn` last ran. */
+  /** Objects that changed since `learn` last ran. */
   readonly #touched = new Set<ObjectKey>();
   #needsFullPlan = true;
   #isQuerying = false;
@@ -146,7 +155,7 @@ export class PlannerState {
     return { plan, look, index };
   }
 
-  /** Remembers what a complete plan found out, and the outcomes of its steps. */
+  /** Updates the history from a complete plan and the outcomes of its steps. */
   learn({ plan, look, index }: PlannedPass, results: Parameters<typeof learnChanges>[1]): void {
     this.external.retain(plan.outside);
     this.#podUsers.note(plan, look.nowMs);

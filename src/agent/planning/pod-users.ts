@@ -10,7 +10,10 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { Watches } from "../cache/watches.ts";
 import { type KindAtVersion, podSelection, scopeOfKey } from "../runtime/selections.ts";
 
-/** The kinds that create pods. */
+/**
+ * The kinds that create pods. Of several that use an orphan, the status names the first in this
+ * order.
+ */
 export const POD_CONTROLLERS: readonly KindAtVersion[] = [
   { apiVersion: "apps/v1", kind: "Deployment" },
   { apiVersion: "apps/v1", kind: "ReplicaSet" },
@@ -60,8 +63,8 @@ export class PodUsers {
   }
 
   /**
-   * The users that still count. A watched pod counts until it stops. Any other user counts for a short time, and only while
-   * the stack stays as it is.
+   * Returns the users that still hold an orphan. A watched pod holds it until it stops. Any other
+   * user holds it for a short time, and only while the stack is unchanged.
    */
   read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
     for (const [key, { user, listedAtMs }] of this.#held) {

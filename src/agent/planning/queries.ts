@@ -17,7 +17,7 @@ import {
 } from "./cluster-queries.ts";
 import { answerDependents } from "./dependents.ts";
 
-/** More reads than this are sent as one batch, which the adapter may answer with a LIST. */
+/** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
 const SINGLE_READS_MAX = 16;
 
 /** How long a slow read extends the wait for the next read of the same object. */
@@ -34,7 +34,7 @@ export interface QueryParts {
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
 }
 
-/** Answers the planner's queries from the cluster, Git and the other stacks. */
+/** Runs the planner's queries against the cluster, Git and the other stacks. */
 export class Queries {
   readonly #setup: StackSetup;
   readonly #parts: QueryParts;
@@ -49,7 +49,7 @@ export class Queries {
     this.#parts = parts;
   }
 
-  /** Answers that arrived after their pass had continued without them. */
+  /** Returns the results that arrived after their pass had continued without them. */
   takeLate(): readonly QueryAnswer[] {
     const nowMs = this.#setup.ports.clock.now();
     for (const [key, { untilMs }] of this.#extensions) {
@@ -58,7 +58,7 @@ export class Queries {
     return this.#late.splice(0);
   }
 
-  /** @returns the answers, and the objects whose request is slow. */
+  /** @returns the results, and the objects whose request is slow. */
   async answer(
     questions: readonly Question[],
   ): Promise<{ readonly answers: readonly QueryAnswer[]; readonly slow: readonly ObjectKey[] }> {
@@ -199,12 +199,15 @@ export class Queries {
         );
         return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
       },
-      // A late search may close the gate, but not open it.
+      // A late result may close the gate, but not open it.
       keepsLate: (answer) => answer.ask === "dependents" && answer.value.unseen.length > 0,
     });
   }
 
-  /** One request for several objects. If it is slow, they are added to `slow`. A late answer that is not kept is asked for again. */
+  /**
+   * Sends one request for several objects. If it is slow, they are added to `slow`. If a late
+   * result is not kept, the next pass repeats the query.
+   */
   async #askTogether(
     queries: readonly Question[],
     slow: ObjectKey[],
@@ -245,7 +248,7 @@ export function ofType<Type extends Question["ask"]>(
   return questions.filter((each): each is Query<Type> => types.some((type) => type === each.ask));
 }
 
-/** The answer for an object that already has a slow request. */
+/** The result for an object that already has a slow request. */
 function asUnreachable({ ask, ref, commit, digest }: Query<"manifest-at">): QueryAnswer {
   const object = objectKey(ref.id);
   return { ask, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };

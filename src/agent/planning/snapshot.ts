@@ -24,7 +24,7 @@ const REJECTED_MS = 60_000;
 /** The Events of a stalled object are read again by the first pass after this time. */
 const WARNING_MS = 300_000;
 
-/** How long an unreadable commit is not asked for again. */
+/** How long to wait before trying an unreadable commit again. */
 const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
 type KeyedParts = Pick<
@@ -43,7 +43,10 @@ type KeyedParts = Pick<
   | "memory"
 >;
 
-/** The planner's input about each object: the cache, overlaid with answers to queries. It records which objects changed. */
+/**
+ * Builds the planner's input for each object from the cache and the query results, and records
+ * which objects changed.
+ */
 export class Snapshot {
   #changed = new Set<ObjectKey>();
   readonly #markChanged = (key: ObjectKey): void => {
@@ -88,7 +91,10 @@ export class Snapshot {
     return this.#held;
   }
 
-  /** Starts a pass: nothing is fresh any more. An object that was held keeps its dry runs, so that slow ones add up. */
+  /**
+   * Starts a pass, so that earlier reads no longer count as fresh. A held object keeps its dry
+   * runs, so that it makes progress even if each one is slow.
+   */
   begin(observed: Observed, nowMs: number): void {
     for (const answers of this.#answers) answers.expire(nowMs, this.#held);
     for (const key of [...this.#overlaid, ...observed.changed]) {
@@ -109,7 +115,9 @@ export class Snapshot {
     return changed;
   }
 
-  /** An unreadable object is not written and opens no gate, which is what a request with an unknown outcome needs. */
+  /**
+   * Marks an object with a slow request as unreadable, so that it is not written and opens no gate.
+   */
   hold(key: ObjectKey): void {
     this.#held.add(key);
     this.#sightings.set(key, { kind: "unreadable", reason: SLOW_REASON });
@@ -159,12 +167,15 @@ export class Snapshot {
     this.#overlay(object);
   }
 
-  /** The dry run of drift that stays in place is valid until the object's next version. */
+  /**
+   * Keeps the dry runs of drift that is not reverted. They are valid until the object's next
+   * version.
+   */
   keepDriftAnswers(object: ObjectKey): void {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
   }
 
-  /** The other stacks have to be asked again after each commit. */
+  /** The other stacks have to be checked again after each commit. */
   forgetSiblings(): void {
     for (const key of this.#heard.keys()) this.#changed.add(key);
     this.#heard.clear();
@@ -180,7 +191,7 @@ export class Snapshot {
   }
 }
 
-/** An accepted dry run and a rejected preflight go into the object's memory instead. */
+/** An accepted dry run and a rejected preflight are stored in the object's history instead. */
 function isLastingRejection({ key, value }: Answer<DryRunAnswer>): boolean {
   return value.kind === "refused" && value.refusal.retry !== "after-wait" && !isPreflightKey(key);
 }
@@ -196,10 +207,13 @@ interface Answer<Value> {
   readonly value: Value;
 }
 
-/** Answers that are kept for one object. The oldest is dropped first, and asked for again if needed. */
+/**
+ * The most results that are kept for one object. The oldest is dropped first, and queried again if
+ * needed.
+ */
 const PER_OBJECT_MAX = 4;
 
-/** Answers to one type of query, each about one object and valid until its own time. */
+/** The results of one type of query. Each belongs to one object and has its own expiry. */
 class Answers<Value> {
   readonly #onChange: (object: ObjectKey) => void;
   readonly #values = new Map<string, Value>();
@@ -220,7 +234,7 @@ class Answers<Value> {
     this.#byObject.set(object, others.concat(key));
     this.#values.set(key, value);
     put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
-    // The running pass may still need the surplus, so it expires afterwards.
+    // The running pass may still need the results above the limit, so they expire only after it.
     const lasting = others.filter((each) => !this.#expiring.has(each));
     for (const old of lasting.slice(0, -PER_OBJECT_MAX)) {
       this.#expiring.set(old, { object, untilMs: 0 });
@@ -228,7 +242,7 @@ class Answers<Value> {
     this.#onChange(object);
   }
 
-  /** Makes the matching answers about an object last. */
+  /** Removes the expiry of an object's matching results. */
   keep(object: ObjectKey, matches: (key: string, value: Value) => boolean): void {
     for (const key of (this.#byObject.get(object) ?? []).slice(-PER_OBJECT_MAX)) {
       const value = this.#values.get(key);

@@ -33,16 +33,16 @@ import {
   readManifests,
 } from "../source/checkout.ts";
 
-/** A preview leaves most of the connection to the sync. */
+/** Low, so that a preview leaves most of the API connection to the sync. */
 const CONCURRENCY = 4;
 
-/** What a stack's previews use. None of it is shared with the sync. */
+/** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
   readonly forge: ForgePort & { readonly previews: PreviewForge };
   /** Discards reports. */
   readonly ledger: LedgerPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
-  /** They decrypt nothing. */
+  /** These renderers decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
@@ -55,7 +55,7 @@ export interface Merge {
 export interface Preview {
   /** `undefined` if the stack is not affected. */
   readonly review: Review | undefined;
-  /** An error in it may go away without a new commit. */
+  /** Whether an error in the review may go away without a new commit. */
   readonly isTransient?: boolean;
 }
 
@@ -94,7 +94,10 @@ export class PreviewPlanner {
     };
   }
 
-  /** Identifies all that the renders before and after a merge read, without rendering. `undefined` if both read the same. */
+  /**
+   * A key for the render inputs before and after a merge, computed without rendering. `undefined`
+   * if the merge changes none of them.
+   */
   async identify({ head, sourceAt }: Merge): Promise<string | undefined> {
     const { source, path, variables } = this.#options;
     this.#tipInputs ??= await this.#inputsOf(this.#tip, source);
@@ -274,7 +277,10 @@ function reviewOf(problems: readonly Problem[]): Review {
   return reviewPlan({ ...emptyStatus(""), problems });
 }
 
-/** An error that the content causes is a finding. An outage is thrown again. */
+/**
+ * Turns an error that the pull request's content causes into a validation error. Any other error is
+ * thrown again.
+ */
 function asProblem(error: unknown, where: string): Problem {
   if (
     !(error instanceof SourceError) ||

@@ -18,13 +18,13 @@ import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planne
 const INTERVAL_MS = 1_000;
 /** Only the delay for a single pull request doubles. A failed round is always repeated after the first delay. */
 const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
-/** How long a preview gives way to a running pass. */
+/** The longest that a preview waits for a running pass. */
 const YIELD_MS_MAX = 10_000;
 const POLL_MS = 50;
 
 type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinished" | "isIdle">;
 
-/** What was last done for a pull request. */
+/** The last preview of a pull request. */
 interface Handled {
   readonly head: string;
   /** The state of the stack and the merge base at that time. */
@@ -40,7 +40,7 @@ export class PreviewPublisher {
   readonly #source: SourcePort;
   readonly #trigger = new Trigger();
   readonly #handled = new Map<number, Handled>();
-  /** Of the commit status. It also identifies the comment. */
+  /** The context of the commit status. It also identifies the comment. */
   readonly #context: string;
   #noted = "";
   #isRequested = false;
@@ -53,7 +53,7 @@ export class PreviewPublisher {
     this.#context = `lockstep/${clusterName}/${config.name}/preview`;
   }
 
-  /** Asks the forge for changes soon. */
+  /** Requests another round over the pull requests. */
   refresh(): void {
     this.#isRequested = true;
     this.#trigger.fire();
@@ -63,7 +63,8 @@ export class PreviewPublisher {
   notePass(): void {
     const { elector, source, hasFinished } = this.#stack;
     const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
-    // Pods come and go all day, so only the first rest after a commit counts.
+    // Pods are replaced all the time, so refresh only the first time that the stack settles after a
+    // commit.
     if (this.#noted === `${state} true` || this.#noted === `${state} ${hasFinished}`) return;
     this.#noted = `${state} ${hasFinished}`;
     this.refresh();
@@ -194,7 +195,7 @@ export class PreviewPublisher {
     });
   }
 
-  /** @returns a digest of all that the preview depends on, unless it has to be tried again. */
+  /** @returns a digest of the preview's inputs, or `undefined` if it has to be tried again. */
   async #update(
     pull: OpenPullRequest,
     { planner, tip, state }: Round,
@@ -228,7 +229,7 @@ export class PreviewPublisher {
     return isTransient ? undefined : fingerprint;
   }
 
-  /** The comment goes last, because its marker says that all is done. */
+  /** The comment is posted last, because its marker records that the preview is complete. */
   async #post(
     { number, headCommit, branch, url }: OpenPullRequest,
     review: Review,
@@ -255,7 +256,7 @@ export class PreviewPublisher {
     try {
       await forge.previews.editComment(number, { id: comment.id, body });
     } catch (error) {
-      // The comment was deleted meanwhile, or is someone's copy of ours.
+      // The comment was deleted meanwhile, or is another user's copy of ours.
       if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code)) {
         throw error;
       }
@@ -265,7 +266,8 @@ export class PreviewPublisher {
 
   #warn(what: string, error: unknown): void {
     const { config, ports } = this.#stack.setup;
-    // The forge adapter names the settings of drift pull requests.
+    // The forge adapter's messages name `reports.pullRequest`, even if the settings come from
+    // `previews`.
     const section = config.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
     if (error instanceof AgentError) {
       ports.log.warn(`${what}: ${error.message.replaceAll("reports.pullRequest", section)}`, {
@@ -284,6 +286,6 @@ export class PreviewPublisher {
 interface Round {
   readonly planner: PreviewPlanner;
   readonly tip: string;
-  /** What else about the stack changes a preview. */
+  /** The parts of the stack's state, besides the tip, that affect a preview. */
   readonly state: string;
 }

@@ -15,7 +15,7 @@ const BACKOFF: Backoff = { firstMs: 60_000 };
 /** GitHub accepts 1,000 statuses per commit and context. Progress stops here, to leave room for the outcome. */
 const UPDATES_MAX = 100;
 
-/** Commits whose last status is remembered. */
+/** The number of commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
 type Context = Pick<PublishContext, "setup" | "currentStatus" | "elector" | "errors">;
@@ -165,7 +165,7 @@ function findDueTime(tracked: TrackedCommit, wanted: PostedStatus): number | und
     return posted !== "none" && posted.state === "pending" ? retryAtMs : undefined;
   }
   if (posted === "none") return retryAtMs;
-  // What happens after a successful rollout, such as a replaced pod, is not the commit's doing.
+  // Later trouble, such as a replaced pod, is not caused by the commit, so success is final.
   if (posted.state === "success") return undefined;
   if (posted.state !== wanted.state && wanted.state !== "pending") return retryAtMs;
   const isSame = posted.state === wanted.state && posted.description === wanted.description;

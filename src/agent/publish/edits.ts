@@ -29,13 +29,16 @@ import type { ReportPublisher } from "./reports.ts";
 export interface Proposal {
   book: KeptOffers["book"];
   notes: KeptOffers["notes"];
-  /** What the pull request was last built from; `undefined` if the forge has to be read. */
+  /** The inputs of the last update. `undefined` if the forge has to be read again. */
   told: OfferBase | undefined;
   /** The open pull request. */
   pullRequest: PullRequestStatus | undefined;
   /** The pull request is not changed before this time. */
   dueAtMs: number;
-  /** Number and state of the newest pull request. A difference means that a person acted. */
+  /**
+   * The number and state of the newest pull request. If the forge shows something else, a user has
+   * changed it.
+   */
   newest: string;
   /** The last edits of overlays and values files, so that polling the forge starts no render. */
   built?: {
@@ -51,23 +54,27 @@ export interface ProposalContext
   readonly proposal: Proposal;
 }
 
-/** What there is to offer at a commit. */
+/** The edits to propose for a commit. */
 export interface PlannedOffer extends NewestAdoption {
-  /** The commit that the edit is of: the stack's own may move on meanwhile. */
+  /** The commit that the edits are based on. The stack's revision may change meanwhile. */
   readonly revision: string;
   readonly told: Pick<OfferBase, "wanted" | "answered">;
 }
 
-/** Characters that are read for one pull request, also those that are read back: half a minute at most. */
+/**
+ * The most characters that are parsed for one pull request, including those parsed to verify edits.
+ * This takes up to half a minute.
+ */
 const READ_MAX = 32 * 1024 * 1024;
 
-/** A commit said something about the path since. */
+/** Reasons which show that a later commit has settled the drifted field. */
 const ANSWERED: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
 
 /**
- * The edit of what nobody declined; `undefined` while the branch's tip is not in force: nobody knows whether it answers what is
- * offered. What Git answered is dropped.
+ * Plans the edits for all proposals that were not declined, and drops those that Git has settled.
  *
+ * @returns `undefined` while the tip is not the active revision, because the tip may settle some of
+ * them.
  * @throws {SourceError}
  */
 export async function planOffer(context: ProposalContext): Promise<PlannedOffer | undefined> {
@@ -92,9 +99,10 @@ export async function planOffer(context: ProposalContext): Promise<PlannedOffer 
 }
 
 /**
- * File by file, those with the newest drifts first, until the pull request is full: what cannot be adopted takes no place in it.
+ * Plans edits file by file, starting with the newest drift, until the pull request is full. Drift
+ * that cannot be adopted does not count against the limit.
  *
- * @param drifts - The oldest first.
+ * @param drifts Oldest first.
  */
 async function planFiles(
   context: ProposalContext,
@@ -157,7 +165,7 @@ async function planBuilt(
   const drifts = unsorted.toSorted((a, b) => compareText(identityOf(a.drift), identityOf(b.drift)));
   const known = proposal.built;
   if (known?.desired === desired && isDeepStrictEqual(known.drifts, drifts)) {
-    // Callers look drifts up by reference, and the book may have replaced them with equal ones.
+    // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
     const current = new Map(known.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
     const { files, edited, refused } = known.adoption;
     return {
@@ -179,7 +187,12 @@ async function planBuilt(
   return adoption;
 }
 
-/** Reads the text of a file of a commit; `undefined` where none is, at a link, and for what is too large. @throws {SourceError} */
+/**
+ * Returns a reader for the files of a commit. It gives `undefined` for a missing file, a symlink or
+ * a file that is too large.
+ *
+ * @throws {SourceError}
+ */
 function openManifestFiles(
   context: ProposalContext,
   revision: string,
@@ -193,18 +206,24 @@ function openManifestFiles(
   };
 }
 
-/** What a pull request rests on. */
+/** The inputs from which a pull request is built. */
 export interface OfferBase {
-  /** What is in force; empty while that is not the branch's tip: nothing can be offered then. */
+  /** The active revision. Empty if it is not the tip, in which case nothing can be proposed. */
   readonly revision: string;
-  /** The report files as they are on the ledger. */
+  /** The files on the report branch. */
   readonly report: ReadonlyMap<string, string>;
   readonly wanted: string;
-  /** `identityOf` what Git has answered at that revision: looks may find it still, as in an object that is held. */
+  /**
+   * The `identityOf` each drift that Git has settled at this revision. A pass may still find it,
+   * for example in a held object.
+   */
   readonly answered: ReadonlySet<string>;
 }
 
-/** Whether the forge has all that there is to offer: a delivery would change nothing. */
+/**
+ * Whether the pull request was built from the current inputs, so that an update would change
+ * nothing.
+ */
 export function isTold(context: ProposalContext): boolean {
   const { told } = context.proposal;
   if (told === undefined) return false;
@@ -224,7 +243,6 @@ export function offerBaseOf(
   };
 }
 
-/** What nobody declined. */
 function wantedOf(book: OfferBook): readonly Offer[] {
   return book.filter(({ isDeclined }) => !isDeclined);
 }

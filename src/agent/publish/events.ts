@@ -18,15 +18,15 @@ import type { PassRecord, PassSummary } from "../../core/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** Events of one pass; a pass with more news says the first ones, the status says all. */
+/** The most Events that one pass records. The status has the rest. */
 const EVENTS_MAX = 200;
 
-/** Paths named in one note. */
+/** The most paths that one Event names. */
 const PATHS_MAX = 5;
 
 /**
- * Records as Kubernetes Events what people must know and did not know before this pass: held, stalled, refused, skipped, drift.
- * An event that cannot be written is not worth failing for: it is logged.
+ * Records Kubernetes Events for what is new in this pass: holds, stalls, API errors, skips, drift
+ * and restarts. A failure to write one is only logged.
  */
 export async function recordEvents(
   setup: StackSetup,
@@ -79,7 +79,7 @@ export async function recordEvents(
   );
 }
 
-/** What an event says, and of which object. */
+/** An Event, with the id of its object. */
 type News = Omit<ClusterEvent, "regarding"> & { readonly id: string };
 
 interface Seen {
@@ -87,11 +87,14 @@ interface Seen {
   readonly before: ObjectStatus | undefined;
   readonly drift: readonly DriftStatus[];
   readonly fights: readonly FightStatus[];
-  /** Those of this very pass. */
+  /** The restarts of this pass. */
   readonly restarts: readonly RestartStatus[];
 }
 
-/** Contested places that this pass took back: a pass that only waits for the next time is no news. */
+/**
+ * The contested fields that this pass reverted. A pass that only waits for the backoff records no
+ * Event.
+ */
 function findFought(
   { fights }: StackStatus,
   previous: Pick<StackStatus, "fights">,
@@ -126,7 +129,7 @@ function newsOf(seen: Seen, name: Naming): readonly News[] {
 
 type Note = Omit<News, "id">;
 
-/** The sentences of `status` without an age: an Event has a time of its own. */
+/** Uses the wording of `status` without the age, because an Event has its own timestamp. */
 function heldNews({ object, before }: Seen, name: Naming): readonly Note[] {
   const known = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
   const fresh = object.blockers.filter(({ to, reason }) => !known.has(`${to} ${reason}`));
@@ -142,7 +145,7 @@ function stallNews({ object, before }: Seen): readonly Note[] {
   return [{ type: "Warning", reason, note: explainCause(cause) }];
 }
 
-/** That nobody writes it has to be known to whoever looks at it; and that it is over. */
+/** Records when an object starts or stops being skipped. */
 function skipNews({ object, before }: Seen): readonly Note[] {
   const [words, known] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
   if (words === known) return [];
@@ -151,7 +154,7 @@ function skipNews({ object, before }: Seen): readonly Note[] {
   return object.phase === "Skipped" ? [] : [{ type: "Normal", reason: "Resumed", note }];
 }
 
-/** Paths and managers only: values are for the report. */
+/** Names only paths and field managers. Values belong in the drift report. */
 function driftNews({ drift }: Seen): readonly Note[] {
   const own = drift.filter((each) => each.action === "reverted");
   if (own.length === 0) return [];
@@ -161,7 +164,7 @@ function driftNews({ drift }: Seen): readonly Note[] {
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
 
-/** The count of the series says how often. */
+/** Recorded as an Event series, whose count shows how often the field was reverted. */
 function fightNews({ fights }: Seen): readonly Note[] {
   if (fights.length === 0) return [];
   const parts = fights.slice(0, PATHS_MAX).map(explainFight);
@@ -170,7 +173,7 @@ function fightNews({ fights }: Seen): readonly Note[] {
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
 }
 
-/** Why its pods are replaced. */
+/** Names the Secrets and ConfigMaps whose change restarts the pods. */
 function restartNews({ restarts }: Seen): readonly Note[] {
   if (restarts.length === 0) return [];
   const sources = restarts.slice(0, PATHS_MAX).map(({ source }) => source);
@@ -178,7 +181,7 @@ function restartNews({ restarts }: Seen): readonly Note[] {
   return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${more} changed` }];
 }
 
-/** That a source never stops changing, when that begins. */
+/** Recorded once, when restarts are first slowed because a Secret or ConfigMap keeps changing. */
 function slowedNews({ object, before }: Seen): readonly Note[] {
   const [told, known] = [object, before].map((each) =>
     each?.conditions.find(({ type }) => type === "RestartsSlowed"),
@@ -187,7 +190,7 @@ function slowedNews({ object, before }: Seen): readonly Note[] {
   return [{ type: "Warning", reason: "RestartsSlowed", note: told.message }];
 }
 
-/** What the log tells of restarts, for those who look for a source. */
+/** Also logs each restart, so that it can be found by the name of the Secret or ConfigMap. */
 function logRestarts(setup: StackSetup, restarts: readonly RestartStatus[]): void {
   for (const restart of restarts) {
     const { consumers } = restart;

@@ -23,21 +23,25 @@ import {
   planOffer,
 } from "./edits.ts";
 
-/** Why one of our own is closed. */
+/** Posted when Lockstep closes its own pull request. */
 const NOTHING_LEFT =
   "Closing because no changes are left to propose: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
-/** What became of the pull request. `lost`: one of its branches moved meanwhile; `early`: nobody did anything, and it is not time to change it. */
+/**
+ * The result of an update. `lost`: the head or base branch moved meanwhile. `early`: the pull
+ * request is unchanged on the forge, and no update is due yet.
+ */
 export type OfferOutcome = "changed" | "same" | "lost" | "early";
 
-/** Own closes that are further apart are none in a row, in milliseconds. */
+/** Two closes by Lockstep count as consecutive if they are less than this far apart. */
 const ROW_MS = 86_400_000;
 
 /**
- * Makes the stack's pull request say what there is to offer: opened, made anew, or closed. What people decided there is
- * taken over first.
+ * Opens, rebuilds or closes the stack's pull request so that it matches the current proposals. A
+ * user's close or merge is recorded first.
  *
- * @throws {SourceError} @throws {ForgeError}
+ * @throws {SourceError}
+ * @throws {ForgeError}
  */
 export async function makeOffer(context: ProposalContext): Promise<OfferOutcome> {
   const { proposal, setup } = context;
@@ -66,17 +70,19 @@ async function remakeOffer(making: OfferMaking): Promise<OfferOutcome> {
   return outcome;
 }
 
-/** @returns whether it is another one than at the last look, or in another state. */
+/** @returns whether the newest pull request, or its state, differs from the last read. */
 function noteSeen({ proposal }: ProposalContext, seen: PullRequest | undefined): boolean {
   const newest = seen === undefined ? "" : `${seen.number} ${seen.state}`;
   const isNews = newest !== proposal.newest;
   proposal.newest = newest;
-  // Whatever fails after this, the status is to name none that is over.
+  // Cleared at once, so that the status names no closed pull request even if a later step fails.
   if (seen?.state !== "open") proposal.pullRequest = undefined;
   return isNews;
 }
 
-/** People pointed it at another branch: it stays as it is, and no second one stands beside it. */
+/**
+ * A user changed the pull request's base branch. It is left as it is, and no second one is opened.
+ */
 function leaveOffer(context: ProposalContext, { number, url, base }: PullRequest): OfferOutcome {
   const { proposal } = context;
   const offered = proposal.book.filter((each) => each.pullRequest === number).length;
@@ -85,7 +91,7 @@ function leaveOffer(context: ProposalContext, { number, url, base }: PullRequest
   return "same";
 }
 
-/** Equal facts are no news. */
+/** Keeps the existing object if it is equal, because the publisher detects changes by identity. */
 function showPullRequest(proposal: Proposal, shown: PullRequestStatus): void {
   if (JSON.stringify(shown) !== JSON.stringify(proposal.pullRequest)) {
     proposal.pullRequest = shown;
@@ -126,7 +132,7 @@ async function endOffer(
   await keepOffers(context);
   await forge.closePullRequest(seen.number);
   proposal.newest = `${seen.number} closed`;
-  // Also when the comment is refused.
+  // Scheduled before the comment, which may fail.
   paceOffer(context, proposal.notes.closedAtMs);
   await forge.comment(seen.number, NOTHING_LEFT);
   return "changed";
@@ -136,13 +142,13 @@ function noteClose({ proposal, setup }: ProposalContext, number: number): void {
   const { notes } = proposal;
   const nowMs = setup.ports.clock.now();
   const isInRow = Math.abs(nowMs - notes.closedAtMs) < ROW_MS;
-  // A close that was refused is no second one.
+  // Retrying a failed close does not count as another close.
   const more = notes.closed === number ? 0 : 1;
   const ownCloses = isInRow ? notes.ownCloses + more : 1;
   proposal.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
 }
 
-/** What one offer needs. */
+/** The inputs of one update. */
 interface OfferMaking {
   readonly context: ProposalContext;
   readonly offers: OfferPorts;
@@ -178,8 +184,8 @@ async function offerEdit(making: OfferMaking, planned: PlannedOffer): Promise<Of
 }
 
 /**
- * Before the forge opens or closes one: whoever goes on after a kill, or without its answer, is to know whose doing it was, so
- * that a person's close is one and ours is none.
+ * Stores the proposals before a pull request is opened or closed. After a crash or a lost response,
+ * this distinguishes our own close from a user's.
  */
 async function keepOffers(context: ProposalContext): Promise<void> {
   checkLeader(context.elector);
@@ -206,7 +212,11 @@ async function pushEdit(
   return rebuilt.kind;
 }
 
-/** @see https://docs.gitlab.com/user/project/merge_requests/drafts/ Gitea has these by default: `WIP:`, `[WIP]`. */
+/**
+ * The title prefixes that mark a draft. Gitea's defaults are `WIP:` and `[WIP]`.
+ *
+ * @see https://docs.gitlab.com/user/project/merge_requests/drafts/
+ */
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
 async function showEdit(
@@ -217,7 +227,7 @@ async function showEdit(
   if (seen?.state !== "open") {
     return { made: await forge.createPullRequest({ ...branches, title, body }), isChanged: true };
   }
-  // Gitea and GitLab keep in the title that nobody is to merge it yet: a person's word, which stays.
+  // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
   const kept = (DRAFT.exec(seen.title)?.[0] ?? "") + title;
   if (seen.title === kept && seen.body.trim() === body.trim()) {
     return { made: seen, isChanged: false };
@@ -238,7 +248,7 @@ async function render(
   const book = new Map(
     proposal.book.map((each): [string, Offer] => [identityOf(each.drift), each]),
   );
-  // Passes replace the entries of the book while edits are rendered.
+  // Passes replace the proposals while edits are rendered, so they are matched by id.
   const offers = new Map<OfferedDrift, Offer>();
   for (const { drift } of adoption.edited) {
     const offer = book.get(identityOf(drift));
@@ -256,8 +266,7 @@ async function render(
 }
 
 /**
- * Labels the pull request that was opened, once: what people take off afterwards stays off.
- *
+ * Labels a newly opened pull request once. Labels that a user removes later are not restored.
  * @throws {ForgeError}
  */
 export async function labelOffer({ proposal, setup }: ProposalContext): Promise<void> {
@@ -269,14 +278,17 @@ export async function labelOffer({ proposal, setup }: ProposalContext): Promise<
   proposal.notes = { ...proposal.notes, isUnlabelled: false };
 }
 
-/** What comes and goes is not offered in a new one each time: each one that we closed doubles the wait for the next, so often at most. */
+/**
+ * Each consecutive close doubles the wait for the next pull request, up to this many times. This
+ * limits the pull requests for drift that comes and goes.
+ */
 const DOUBLINGS_MAX = 6;
 
 /**
- * Notes when the pull request that was changed or closed may be changed next, or another one opened. Of an open one each change waits
- * as long; of none the next one waits for longer each time.
+ * Sets the earliest time for the next update. The wait is constant while a pull request is open,
+ * and otherwise grows with each close.
  *
- * @param sinceMs epoch milliseconds of that.
+ * @param sinceMs When the pull request was last changed or closed, in epoch milliseconds.
  */
 export function paceOffer({ proposal, setup }: ProposalContext, sinceMs: number): void {
   const { ownCloses } = proposal.notes;

@@ -17,10 +17,10 @@ import type { ReportPublisher } from "./reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
-/** After a branch moved during an update. */
+/** The delay after a branch moved during an update. */
 const RACE_RETRY_MS = 1_000;
 
-/** Lost races in a row that are not reported as an error. */
+/** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
 type Context = Omit<PublishContext, "currentStatus">;
@@ -40,7 +40,7 @@ export class PullRequestPublisher {
   readonly #update: ProposalContext;
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
-  /** The forge is read even though no change is due yet. */
+  /** Whether to read the forge even though no change is due yet. */
   #needsRead = false;
   #isRestored = false;
   #lostRaces = 0;
@@ -58,7 +58,7 @@ export class PullRequestPublisher {
     return this.#proposal;
   }
 
-  /** For the state ConfigMap. */
+  /** The proposals as stored in the state ConfigMap. */
   get storedText(): string {
     return renderOffers(this.#proposal);
   }
@@ -168,7 +168,7 @@ export class PullRequestPublisher {
     }
     const { everyMs } = setup.config.reports;
     if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
-    // People may close, merge or reopen it without a webhook.
+    // Keep polling, because a user may close, merge or reopen the pull request without a webhook.
     else if (pullRequest !== undefined || book.some((each) => each.isDeclined)) {
       this.#schedule(everyMs);
     }

@@ -17,7 +17,7 @@ import type { PublishContext } from "./context.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
-/** The lists of a report that hold values. */
+/** The fields of a report whose entries contain values. */
 const LISTS = ["entries", "ignored"] as const;
 
 const EMPTY_GRAPH: Graph = {
@@ -43,10 +43,10 @@ export class ReportPublisher {
   #files: ReadonlyMap<string, string> = new Map();
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
-  /** The queue has entries that the branch lacks, so it must survive this process. */
+  /** Whether the queue has entries that the branch lacks, so that it must be stored. */
   #hasUnsent = false;
   #isFlushing = false;
-  /** The queue is from an earlier run, which may have withheld less. */
+  /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #isRestored = false;
   #lastCommitAtMs: number | undefined;
   #retryAtMs = 0;
@@ -67,7 +67,7 @@ export class ReportPublisher {
     return this.#delivery !== undefined;
   }
 
-  /** For the state ConfigMap. */
+  /** The queue as stored in the state ConfigMap. */
   get storedText(): string {
     return this.#hasUnsent ? renderQueue(this.#queue) : "";
   }

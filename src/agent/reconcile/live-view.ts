@@ -14,17 +14,17 @@ import { emptyStatus } from "../../core/status/empty-status.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome, Reconciler } from "./reconciler.ts";
 
-/** What a running agent shows: the stacks as their last passes left them. In memory only. */
+/** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
   read(): PageDocument;
   /** Calls back after each pass. @returns the stop function. */
   watch(onChange: () => void): () => void;
 }
 
-/** The live view, and the way by which passes get into it. */
+/** The live view, and the method that updates it. */
 export interface LiveRecord {
   readonly view: LiveView;
-  /** Takes what a pass of the stack did. */
+  /** Records the stack's current status, and the outcome of a pass if there is one. */
   take(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
@@ -77,14 +77,14 @@ function firstView({ name, mode, source }: StackConfig): PageStack {
   };
 }
 
-/** Records that are kept for each stack. */
+/** The number of passes that are kept for each stack. */
 const RECORDS_MAX = 50;
-/** Steps of one pass that are named. */
+/** The number of steps that are kept for each pass. */
 const STEPS_MAX = 50;
 
 /**
- * The history with one pass more, the youngest first. A pass that wrote nothing and found the stack as it was only
- * counts on the record before it: else an hour of silence would push out what happened.
+ * Adds a pass to the history, which is sorted newest first. A pass that changed nothing only
+ * increments a counter on the previous record, so that idle passes do not push out the others.
  */
 export function recordHistory(
   history: readonly PassRecord[],
@@ -136,7 +136,6 @@ const DONE = {
   record: "noted",
 } as const;
 
-/** Nothing that the history tells is other than before. */
 function isSame(a: PassRecord, b: PassRecord): boolean {
   return a.revision === b.revision && a.inSync === b.inSync && a.counts.held === b.counts.held;
 }

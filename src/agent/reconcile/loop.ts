@@ -11,7 +11,7 @@ import type { PassOutcome, Reconciler } from "./reconciler.ts";
 /** How often a running pass is checked for a change that makes "in sync" untrue. */
 const CHECK_MS = 1_000;
 
-/** How long the first fetch may take before the status says that the stack is not enforced. */
+/** How long the first fetch may take before the status reports that the stack is not enforced. */
 const FIRST_FETCH_MS = 10_000;
 
 export interface RunOptions {
@@ -29,7 +29,10 @@ export interface RunOptions {
   readonly isDone?: (outcome: PassOutcome) => boolean;
 }
 
-/** Runs a stack until the signal. Git is fetched beside the passes, so a new commit stops a running pass between two steps. */
+/**
+ * Runs a stack until the signal aborts. Git is fetched concurrently with the passes, so a new
+ * commit stops a running pass between two steps.
+ */
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
   const { elector, queue, requests, setup, source } = stack;
   const { lease, balancer } = options;
@@ -51,7 +54,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   requests.enable();
   try {
     if (lease !== undefined) await renew(stack, lease, balancer);
-    // An older revision must not be applied before the repository has been asked.
+    // Fetch before the first pass, so that an older revision is not applied.
     source.fetches.fire();
     const fetched = source.fetches.wait().then(async () => fetchTip(stack));
     await Promise.all([
@@ -59,7 +62,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
       awaitFirstFetch(stack, fetched, options)
         .then(async () => passLoop(stack, options, signal))
         .finally(end),
-      // A sync ends with the rollout, so it cannot watch a commit stay healthy.
+      // A sync ends with the rollout, so it cannot observe the healthy period that a promotion
+      // needs.
       options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
       lease &&
@@ -95,7 +99,10 @@ async function renew(
   } else setup.ports.log.info(explainWatching(), { stack, holder });
 }
 
-/** A stack that is being written stays, so that no write of ours arrives after one of the next leader. */
+/**
+ * Hands the stack to another replica if this one leads too many. A busy stack stays, so that none
+ * of our writes arrives after one of the next leader.
+ */
 async function rebalance(
   stack: Reconciler,
   lease: LeasePort,
@@ -121,7 +128,10 @@ async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promis
   if (errors.has("source") || source.desired === undefined) queue.requestPass();
 }
 
-/** No pass runs before the first fetch ends, so a slow one must not leave the previous leader's status standing as current. */
+/**
+ * No pass runs before the first fetch ends. If that is slow, the previous leader's status is marked
+ * as outdated.
+ */
 async function awaitFirstFetch(
   stack: Reconciler,
   fetched: Promise<void>,
@@ -178,7 +188,7 @@ async function passLoop(
   timer.stop();
 }
 
-/** Runs a pass, and keeps the published status true while it lasts. */
+/** Runs a pass, and withdraws "in sync" during it as soon as a change is known. */
 async function watchPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
   const timer = new Timer(stack.setup.ports.clock);
   let flushed: Promise<void> | undefined;
@@ -206,12 +216,17 @@ const PAUSE_MS = 20;
 /** The pause while another client keeps writing against us. */
 const CONTENDED_PAUSE_MS = 1_000;
 
-/** Passes in a row that may lose every race before they slow down. */
+/**
+ * The number of consecutive passes that may requeue without a successful write before the loop
+ * slows down.
+ */
 const FUTILE_PASSES_MAX = 5;
 
 const FUTILE_DELAY_MS_MAX = 10_000;
 
-/** Passes per window that may do nothing but repeat earlier reverts before they slow down. */
+/**
+ * The number of passes per window that may only repeat earlier reverts before the loop slows down.
+ */
 const REPEATS_MAX = 60;
 
 const WINDOW_MS = 60_000;

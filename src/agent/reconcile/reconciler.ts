@@ -31,7 +31,9 @@ import { StateStore } from "../state/store.ts";
 import { Recorder } from "./recorder.ts";
 import { StatusTracker } from "./status.ts";
 
-/** How long to wait after an error of the cluster, Git or the forge as a whole. */
+/**
+ * The retry delay after an error that affects the whole stack, from the cluster, Git or the forge.
+ */
 const RETRY_MS = 5_000;
 
 export interface PassOutcome {
@@ -39,11 +41,13 @@ export interface PassOutcome {
   readonly startedAtMs: number;
   readonly durationMs: number;
   readonly steps: readonly PassStep[];
-  /** Only of a preview with a complete plan. */
+  /** Set only for a preview with a complete plan. */
   readonly planned?: PlannedPass | undefined;
-  /** With unmasked values. Empty while the plan still has unanswered queries. */
+  /** The drift with unmasked values. Empty while the plan still has pending queries. */
   readonly drifts: readonly PlannedDrift[];
-  /** Something was written or lost a race, so another pass is due at once. */
+  /**
+   * Whether another pass is due at once, for example because a write succeeded or hit a conflict.
+   */
   readonly requeues: boolean;
   /** When time alone may change the plan. */
   readonly requeueAtMs: number | undefined;
@@ -183,7 +187,9 @@ export class Reconciler {
     return this.#status.current;
   }
 
-  /** Whether the stack is at rest at the tip, or stopped by something that waiting does not end. */
+  /**
+   * Whether the stack has settled at the tip, or is stopped by something that waiting does not fix.
+   */
   get hasFinished(): boolean {
     const { errors, source, status } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
@@ -199,7 +205,7 @@ export class Reconciler {
     );
   }
 
-  /** No pass, slow write or report is under way. */
+  /** Whether no pass, slow write or report commit is running. */
   get isIdle(): boolean {
     return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
   }
@@ -381,7 +387,10 @@ export class Reconciler {
     };
   }
 
-  /** Only a pass that shows live values or quotes the cluster needs to know the secrets. */
+  /**
+   * Collects secret values for masking. This is needed only if the pass reports live values or
+   * messages from the cluster.
+   */
   async #readSecrets({ plan, steps }: Execution, { look, index }: PlannedPass): Promise<void> {
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
@@ -396,7 +405,7 @@ export class Reconciler {
     ) {
       this.#registry.collectSecrets();
     }
-    // An earlier release may have stored what is withheld today.
+    // An earlier release may have stored values that are masked now.
     if (hasRestoredDrift) this.#status.maskDrift();
   }
 

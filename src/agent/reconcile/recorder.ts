@@ -20,10 +20,13 @@ import type { StateStore } from "../state/store.ts";
 /** The shortest time between two writes that change only the status, fights or publisher state. */
 const STATUS_EVERY_MS = 1_000;
 
-/** A kind whose list was slow stays in the inventory, which costs one watch, and is listed again after this time. */
+/**
+ * A kind whose list was slow stays in the inventory, which costs one watch. It is listed again
+ * after this time.
+ */
 const SLOW_KIND_RETRY_MS = 600_000;
 
-/** Contested paths that get a gauge of their own. */
+/** The most contested paths that get their own gauge. */
 const CONTESTED_MAX = 20;
 
 interface Parts extends Pick<PublishContext, "setup" | "currentStatus" | "elector" | "queue"> {
@@ -77,7 +80,7 @@ export class Recorder {
     }
   }
 
-  /** Writes at once what the rate limit has held back. */
+  /** Writes pending changes to the state ConfigMap at once, regardless of the rate limit. */
   async flush(): Promise<void> {
     const { elector, planning, state } = this.#parts;
     if (state.current === undefined) return;

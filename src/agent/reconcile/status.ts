@@ -53,7 +53,7 @@ export class StatusTracker {
     return this.#current;
   }
 
-  /** Continues from a stored status, which says since when each condition has held. */
+  /** Continues from a stored status, which records since when each condition has held. */
   restore(status: StackStatus): void {
     const { rollout: _, ...stored } = status;
     const { setup, state } = this.#parts;
@@ -80,7 +80,10 @@ export class StatusTracker {
     );
   }
 
-  /** For a pass that could not compare the cluster with Git at all. Says how old the last known state is. */
+  /**
+   * For a pass that could not compare the cluster with Git at all. Records when the state was last
+   * known.
+   */
   markNotEnforcing(details: Partial<StackStatus> = {}): void {
     const notEnforcing = { lastSeenAt: this.#lastSeenAt };
     this.markUnknown(this.#current.revision === "" ? details : { ...details, notEnforcing });

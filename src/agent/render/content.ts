@@ -23,7 +23,7 @@ export interface ContentOptions extends RenderOptions {
   readonly conventions?: Conventions | undefined;
 }
 
-/** What the files of a commit say, and what is wrong with them. */
+/** The manifests of a commit, with their validation errors and warnings. */
 export interface Content {
   /** By file. An unchanged file gives the same array as before. */
   readonly objects: readonly (readonly WrittenManifest[])[];

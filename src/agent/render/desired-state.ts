@@ -18,7 +18,7 @@ import { kindKey, type ObjectKey, parseKind } from "../../core/object/object-id.
 export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
   readonly defaultNamespace: string;
   readonly ownObjects: ReadonlySet<ObjectKey>;
-  /** Asks the cluster about the kinds of these objects. */
+  /** Looks up whether the kinds of these objects are namespaced. */
   readonly findScopes: (
     written: readonly WrittenManifest[],
     targetKinds: readonly string[],

@@ -52,7 +52,10 @@ export interface SourceSelection extends Selection {
   readonly lints: readonly Lint[];
 }
 
-/** What to render of a commit. `unread` names all input that no renderer gets and that may define objects. */
+/**
+ * Selects the files of a commit to render. `unread` lists the files that no renderer gets but that
+ * may define objects.
+ */
 export async function selectSource(
   commit: string,
   options: SourceOptions,

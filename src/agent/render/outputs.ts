@@ -136,7 +136,7 @@ async function orError<Result>(
   }
 }
 
-/** Lets all work end before it throws, so that no program outlives the checkout. */
+/** Waits for all items before it throws, so that no child process outlives the checkout. */
 async function mapAll<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,

@@ -46,7 +46,7 @@ export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
 }
 
-/** A template that is switched off renders to nothing, which is not worth a mention. */
+/** A template that is switched off renders to nothing, so empty output is not reported. */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;
   const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);

@@ -9,7 +9,7 @@ import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
 
-/** What was parsed before: a new commit costs only the blobs that it changed. */
+/** Cached renders and parsed files, so that a new commit costs only the blobs that it changed. */
 export interface SourceCache {
   readonly renders: RenderCache;
   readonly parsed: WeakMap<
@@ -24,7 +24,7 @@ export interface SourceCache {
   }>;
   readonly builder: DesiredStateBuilder;
   readonly backoff: FailureCache;
-  /** What files that no renderer reads were found to be, by path and blob id. */
+  /** The results of inspecting files that no renderer reads, by path and blob id. */
   readonly unread: LRUCache<string, readonly LeftOut[]>;
 }
 
@@ -111,7 +111,10 @@ interface Failure {
   readonly retryAtMs: number;
 }
 
-/** Repeats a recent error without repeating the work, so that passes do not hammer a registry or wait for a hung program. */
+/**
+ * Throws a recent error again without repeating the work, so that passes do not hammer a registry
+ * or wait for a hung program.
+ */
 class FailureCache {
   readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
 

@@ -85,7 +85,10 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
   }
 }
 
-/** The object that a read found. Unreadable is never absent. @throws {ClusterError} */
+/**
+ * Returns the object that a read found. An unreadable object is an error, never an absent one.
+ * @throws {ClusterError}
+ */
 export function liveOrThrow(seen: Sighting, prefix = ""): JsonObject | undefined {
   if (seen.kind === "unreadable") throw new ClusterError("forbidden", prefix + seen.reason);
   return seen.kind === "present" ? seen.object : undefined;

@@ -31,9 +31,12 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "../access/scoped-cluster.ts";
 
 export interface StackPorts {
-  /** With the stack's identity and limits. Everything that Git can name goes through it. */
+  /**
+   * Uses the stack's identity and limits. Every request for an object that Git can name goes
+   * through it.
+   */
   readonly cluster: ScopedCluster;
-  /** With the agent's identity, for its own state only. */
+  /** Uses the agent's identity, and only for the agent's own state. */
   readonly ownCluster: ClusterPort;
   readonly source: SourcePort;
   readonly ledger: LedgerPort;
@@ -43,7 +46,7 @@ export interface StackPorts {
   readonly metrics: MetricsPort;
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
-  /** Left out when the stack has no pull request. */
+  /** Absent if the stack opens no pull requests. */
   readonly offers?: OfferPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
@@ -55,7 +58,7 @@ export interface SiblingSetup extends Pick<Sibling, "name" | "applySetId" | "ear
   readonly parent: ObjectId;
 }
 
-/** What does not change while a stack runs. */
+/** The ports and settings of a stack, which do not change while it runs. */
 export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
   readonly policy: AccessPolicy;
@@ -77,11 +80,14 @@ export interface StackSetup extends Omit<SetupOutside, "sha256" | "memos" | "por
   readonly stacksOnBranch: readonly StackConfig[];
   /** All stacks of the configuration. */
   readonly stacks: readonly StackConfig[];
-  /** For planning another stack by itself. */
+  /** The setup for planning another stack without publishing anything. */
   readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
   readonly offerRules: OfferRules;
   readonly renderers: readonly Renderer[];
-  /** The sources show a pull request, which gets placeholders for variables from Secrets. */
+  /**
+   * Whether the sources show an unmerged pull request, which gets placeholders for variables from
+   * Secrets.
+   */
   readonly isUnmerged?: boolean;
 }
 
@@ -93,7 +99,7 @@ interface SetupOutside {
   readonly sha256: (text: string) => string;
   /** Shared by the stacks of a process, each of which needs the ids of all the others. */
   readonly memos: Memos;
-  /** The repository of another stack of the config. @throws {SourceError} */
+  /** Opens the repository of another stack of the configuration. @throws {SourceError} */
   readonly openSibling: (sibling: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
@@ -110,7 +116,7 @@ function compileRestarts({ templates, ...rest }: StackConfig["secrets"]): Restar
   return { ...rest, templates: compileTemplates({ templates }) };
 }
 
-/** What a stack is, from the config. */
+/** Builds a stack's setup from the configuration. */
 export function makeSetup(
   config: AgentConfig,
   stack: StackConfig,
@@ -123,7 +129,8 @@ export function makeSetup(
       each.serviceAccount === undefined
         ? outside.ports.cluster
         : outside.clusterAs(each.serviceAccount);
-    // An ApplySet's inventory leaves out the namespace of its parent.
+    // The agent's namespace is added, because an ApplySet's inventory leaves out the namespace of
+    // its parent object.
     return new ScopedCluster(cluster, new AccessPolicy(config, each), [
       each.namespace,
       parent.namespace,

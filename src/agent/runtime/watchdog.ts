@@ -5,7 +5,7 @@ const STUCK_MS = 15 * 60_000;
 
 type Loop = "reconcile" | "source" | "lease";
 
-/** Notices a loop that has work in hand and makes no progress. */
+/** Detects a loop that is busy but makes no progress. */
 export class Watchdog {
   readonly #clock: ClockPort;
   readonly #progressAtMs = new Map<Loop, number>();

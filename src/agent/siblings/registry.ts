@@ -34,7 +34,7 @@ export interface RegisteredStack {
 /** What a stack's last pass waited for. */
 export interface Waits {
   readonly stacks: ReadonlySet<string>;
-  /** Orphans that would have been pruned but for these objects. */
+  /** For each orphan, the objects that alone blocked its deletion. */
   readonly orphans: Sibling["waiting"];
 }
 

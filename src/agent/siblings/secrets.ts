@@ -5,7 +5,7 @@ import { kindKey } from "../../core/object/object-id.ts";
 import type { Following } from "../../ports/cluster-port.ts";
 import { kindKeyOf } from "../runtime/selections.ts";
 
-/** Where a stack has secret values. */
+/** The places in which a stack has secret values. */
 export interface SecretSources {
   /** Decrypted values, and variables from Secrets. */
   readonly values: ReadonlySet<string>;

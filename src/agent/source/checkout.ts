@@ -22,13 +22,13 @@ import { type Content, type ContentOptions, readContent } from "../render/conten
 import type { BuildOptions } from "../render/desired-state.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 
-/** Problems told of one revision; a person mends the first ones first. */
+/** The most validation errors that are reported for one revision. */
 const PROBLEMS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
-  /** Earlier commits are not checked, because they may predate it. */
+  /** Absent for earlier commits, which may predate the policy. */
   readonly policy?: AccessPolicy | undefined;
-  /** Or why they cannot be read. */
+  /** The stack's variables, or the errors from reading them. */
   readonly variables?: Parsed<Variables | undefined>;
   /** Absent when the result will not be applied. */
   readonly digests?: (needsKey: boolean) => Promise<Digests>;
@@ -39,9 +39,9 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
 export interface CheckedOut {
   readonly desired: Desired;
   readonly lints: readonly Lint[];
-  /** Files that hold no Kubernetes object, sorted by place. */
+  /** Files that contain no Kubernetes object, sorted by path. */
   readonly leftOut: readonly LeftOut[];
-  /** Kinds of which nobody knows whether they live in a namespace; they were taken as namespaced. */
+  /** Kinds whose scope is unknown. They were assumed to be namespaced. */
   readonly unknownKinds: readonly GroupKind[];
 }
 
@@ -58,11 +58,12 @@ export type CheckOut =
 type GroupKind = Pick<ObjectId, "group" | "kind">;
 
 /**
- * Reads what Git says at one commit: tree → files → manifests → graph. Blobs that were parsed before are not read again.
+ * Reads the desired state at one commit: its files, manifests and dependency graph. Blobs that were
+ * parsed before are not read again.
  *
- * @returns all problems of the revision at once when it has any: then nothing of it may be applied. They include what is
- * wrong with the order, which in a revision without other problems concerns single objects only.
- * @throws {SourceError} when the repository does not give the commit out.
+ * @returns all validation errors if there are any, and then nothing of the revision may be applied.
+ * Dependency errors are included, but on their own they affect only single objects.
+ * @throws {SourceError} if the commit cannot be read.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {
   if (options.variables?.ok === false) return { ...options.variables, leftOut: [] };
@@ -145,12 +146,12 @@ async function withDigests(
   return digests === undefined ? manifests : options.cache.builder.withDigests(manifests, digests);
 }
 
-/** The distinct kinds of manifests, for asking the cluster once for each. */
+/** The distinct kinds of the manifests, so that each is looked up once. */
 function kindsOf(written: readonly WrittenManifest[]): readonly GroupKind[] {
   return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
 }
 
-/** How a commit of a stack is read, whether or not the stack runs in this process. */
+/** The options for checking out a stack's commit, whether or not the stack runs in this process. */
 export function describeCheckOut(
   {
     config,

@@ -16,10 +16,11 @@ interface Reader {
 }
 
 /**
- * The manifests that were applied at a commit, which is `lost` if Git no longer has it and `unreachable` while Git does not answer.
- * The commit is rendered with the current inputs, then with earlier ones, until each object has the wanted digest.
+ * The manifests that were applied at a commit. The result is `lost` if Git no longer has the
+ * commit, and `unreachable` during an outage. The commit is rendered with the current inputs, then
+ * with earlier ones, until each object has the wanted digest.
  *
- * @param commit From an annotation, which anyone may have edited.
+ * @param commit Untrusted, because it comes from an annotation.
  * @param wanted By object; `undefined` accepts any digest.
  */
 export async function readEarlier(

@@ -67,7 +67,7 @@ export class InputHistory {
     this.#setup = setup;
   }
 
-  /** Without access to the Secret, only what this process applied. */
+  /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
     const { parent, earlierParents, ports } = this.#setup;
     const id = inputsSecretId(parent);

@@ -22,7 +22,7 @@ export type InputOptions = Pick<
 
 interface Active {
   readonly options: InputOptions;
-  /** Some manifest depends on the inputs. */
+  /** Whether any manifest depends on the inputs. */
   readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
   readonly keyCheck: string | undefined;
@@ -37,7 +37,7 @@ export class StackInputs {
   /** Replaced whenever an input changes. */
   #current: InputOptions;
   #active: Active | undefined;
-  /** Unknown until a renderer asks. */
+  /** `undefined` until a renderer needs them. */
   #capabilities: Capabilities | undefined;
   #tip = "";
   #keyCheck: string | undefined;

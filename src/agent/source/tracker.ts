@@ -85,7 +85,7 @@ export class SourceTracker {
     this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
   }
 
-  /** Empty until the repository has answered. */
+  /** Empty until the first successful fetch. */
   get tip(): string {
     return this.#tip;
   }
@@ -124,7 +124,10 @@ export class SourceTracker {
     );
   }
 
-  /** For a new leader, whose commit may be older than what its predecessor applied. */
+  /**
+   * Forgets the tip and the active revision. A new leader's commit may be older than what its
+   * predecessor applied.
+   */
   reset(): void {
     this.#epoch += 1;
     this.#tip = "";
@@ -136,7 +139,9 @@ export class SourceTracker {
     this.fetches.fire();
   }
 
-  /** Asks the repository for its tip. An error leaves the active revision in place. @returns whether the tip moved. */
+  /**
+   * Fetches the tip. An error leaves the active revision in place. @returns whether the tip moved.
+   */
   async fetch(): Promise<boolean> {
     const epoch = this.#epoch;
     try {
@@ -222,7 +227,7 @@ export class SourceTracker {
       return await this.#checkRewrite(before, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      // The recorded commit may be from before its key was removed.
+      // The recorded commit may have been signed with a key that has since been removed.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
       if (this.#hasCaughtUp || (error.retry !== "after-wait" && !mayLag)) return undefined;
@@ -233,7 +238,7 @@ export class SourceTracker {
     }
   }
 
-  /** @throws {SourceError} if the commit before cannot be read. */
+  /** @throws {SourceError} if the commit `before` cannot be read. */
   async #checkRewrite(before: string, commit: string): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
@@ -365,7 +370,10 @@ async function findRewrite(
   }
 }
 
-/** Whether a mirror that lags would look the same. A tag or commit in the configuration may go back on purpose. */
+/**
+ * Whether the rewrite could be a lagging mirror. A tag or commit in the configuration may go back
+ * on purpose.
+ */
 function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
   if (mirror !== true || commit !== undefined) return false;
   return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";

@@ -160,7 +160,10 @@ export class StateStore {
     this.#current = { live, content: { ...content, scope } };
   }
 
-  /** Takes an update from the watch, such as a suspension. A watch may lag, so it never replaces the first read. */
+  /**
+   * Applies an update from the watch, such as a suspension. A watch may lag, so it never replaces
+   * the first read.
+   */
   noticeUpdate(live: JsonObject): void {
     const known = this.#current;
     if (known === undefined || (known.live !== undefined && !isNewer(live, known.live))) return;
@@ -190,7 +193,7 @@ export class StateStore {
     this.#hasEarlierNames = false;
   }
 
-  /** `undefined`: read it again and retry. */
+  /** Returns `undefined` if the caller must read the ConfigMap again and retry. */
   async #apply({ live, content }: SeenParent): Promise<JsonObject | undefined> {
     const { config, parent, ports, rules, version } = this.#setup;
     const body = renderParent(content, {

@@ -2,19 +2,19 @@ import type { TypedSource } from "../../ports/source-locator.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
 
-/** How the result on stdout is written. */
+/** The format of the result on stdout. */
 type Output = "text" | "json";
 
-/** What every command that does something takes. */
+/** The options of every command except `help`, `version` and `completion`. */
 export interface CommandOptions {
   /** Path of the configuration file, relative to the working directory. */
   readonly config: string;
   readonly output: Output;
   readonly logFormat?: "text" | "json";
-  /** Only this stack; `undefined`: all of the configuration. */
+  /** Limits the command to one stack. `undefined` selects all. */
   readonly stack: string | undefined;
   readonly namespace?: string | undefined;
-  /** These two replace the settings of the configuration. */
+  /** `context` and `kubeconfig` override the configuration file. */
   readonly context?: string | undefined;
   readonly kubeconfig?: string | undefined;
 }
@@ -23,28 +23,34 @@ export interface CommandOptions {
 export interface SourceOptions {
   /** Used instead of a configuration file. */
   readonly source?: TypedSource;
-  /** The argument is a plain name: a stack if there is a configuration file, and otherwise a folder. */
+  /**
+   * Whether the argument is a plain name, which means a stack if there is a configuration file, and
+   * otherwise a folder.
+   */
   readonly mayBeStack?: boolean;
 }
 
-/** What a plan is of, in place of the branch's tip. */
+/** What to plan instead of the branch's tip. */
 export interface PreviewOf {
   /** A branch of the source's repository, or a commit (40 hex digits). */
   readonly ref?: string;
-  /** A folder of the working tree in place of the stack's path. */
+  /** A local folder that replaces the stack's path. */
   readonly folder?: string;
-  /** The source comes from the command line, and gets no report branch. */
+  /** Set if the source comes from the command line. Such a source gets no report branch. */
   readonly adHoc?: "committed" | "working-tree";
 }
 
-/** What a person asked for. `help`, `version` and `completion` hold the text to print on stdout; they end with exit code 0. */
+/**
+ * A parsed command line. `help`, `version` and `completion` carry the text to print on stdout, and
+ * exit with code 0.
+ */
 export type Command =
   | { readonly name: "help" | "version" | "completion"; readonly text: string }
   | (CommandOptions & OwnOptions);
 
 export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;
 
-/** Each command with what only it takes. */
+/** The options that are specific to each command. */
 type OwnOptions =
   | { readonly name: "run" | "status" | "drift" }
   | {
@@ -65,9 +71,11 @@ type OwnOptions =
     }
   | {
       readonly name: "adopt";
-      /** Ids of objects as typed; empty: all. */
+      /** Object ids as typed. Empty selects all objects. */
       readonly ids: readonly string[];
-      /** The root of a working tree; `undefined`: the source's, or the present folder. */
+      /**
+       * The root of a working tree. The default is the local source, or else the current folder.
+       */
       readonly folder: string | undefined;
       readonly isDryRun: boolean;
       readonly includesRights: boolean;
@@ -75,7 +83,7 @@ type OwnOptions =
   | { readonly name: "cluster" }
   | {
       readonly name: "demo";
-      /** Without the time to read. */
+      /** Whether to skip the pauses for reading. */
       readonly isFast: boolean;
     }
   | (SourceOptions & {
@@ -98,16 +106,19 @@ type OwnOptions =
   | (SourceOptions & {
       readonly name: "sync";
       readonly isOnePass: boolean;
-      /** The revision whose deletes a person confirms, or how it begins. */
+      /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
       readonly confirmedPrune: string | undefined;
-      /** The tip to apply although it may be older than the recorded revision, or how it begins. */
+      /**
+       * The tip to apply even if it is older than the recorded revision, as a SHA or a prefix of
+       * it.
+       */
       readonly confirmedReset: string | undefined;
       readonly timeoutMs: number;
     })
   | {
       readonly name: "suspend";
       readonly reason: string;
-      /** RFC 3339 or a duration such as `2h`; `undefined`: until somebody resumes it. */
+      /** An RFC 3339 time or a duration such as `2h`. `undefined` suspends until `resume`. */
       readonly until: string | undefined;
     }
   | { readonly name: "resume" }
@@ -132,8 +143,11 @@ type OwnOptions =
   | { readonly name: "graph"; readonly format: Output | "mermaid" }
   | {
       readonly name: "validate";
-      /** The folder to check in the working tree; `undefined`: the sources of the configuration. */
+      /** The local folder to check. `undefined` checks the configured sources. */
       readonly path: string | undefined;
-      /** Nothing that was typed asks for one: a folder can be checked without. */
+      /**
+       * Whether a folder was given without `--config` or `--stack`, so that no configuration file
+       * is needed.
+       */
       readonly isConfigOptional: boolean;
     };

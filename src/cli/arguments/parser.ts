@@ -18,10 +18,10 @@ import {
 } from "./values.ts";
 
 /**
- * Reads the command line.
+ * Parses the command line.
  *
- * @param argv What follows the program's name.
- * @param version The program's own, for `--version`.
+ * @param argv The arguments after the program's name.
+ * @param version Printed for `--version`.
  */
 export function parseArguments(argv: readonly string[], version: string): Parsed<Command> {
   const heard: Heard = { command: undefined, text: "" };
@@ -84,12 +84,12 @@ function answerEnd(error: CommanderError, asked: Asked): Parsed<Command> {
   }
 }
 
-/** Commander names the culprit in single quotes. */
+/** Commander puts the offending argument in single quotes. */
 function quotedIn({ message }: CommanderError): string {
   return /'([\s\S]*)'/.exec(message)?.[1] ?? message;
 }
 
-/** Nothing to run; or `help` for a command that does not exist. */
+/** The error for a missing command, or for `help` with an unknown one. */
 function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
   const [first, second] = argv;
   return first === "help" && second !== undefined
@@ -139,7 +139,7 @@ function helpCommand(asked: Asked): string {
   return ["lockstep", ...(chosen === undefined ? [] : [chosen.name()]), "--help"].join(" ");
 }
 
-/** The values of a command line before they are checked: text, a switch, or nothing. */
+/** Validates the options and builds the command. */
 function readCommand(command: Program): Parsed<Command> {
   const values: Values = command.optsWithGlobals();
   const name = command.name();

@@ -1,11 +1,11 @@
 import type { Parsed, Problem } from "../../core/base/problem.ts";
 
-/** The result for input with one mistake. */
+/** A failed result with one validation error. */
 export function invalid(where: string, what: string, expected: string): Parsed<never> {
   return { ok: false, problems: [{ where, what, expected }] };
 }
 
-/** An option that cannot apply to all stacks at once. */
+/** The error for an option that cannot apply to several stacks at once. */
 export function needsOneStack(where: string, count: number, which: string): Problem {
   const what = `applies to one stack, but ${count} are configured`;
   return { where, what, expected: `--stack <name> to select the stack ${which}` };

@@ -1,13 +1,15 @@
 import { Command as Program } from "commander";
 import { DEFAULT_CONFIG } from "./command.ts";
 
-/** What commander heard: the command that it came to, and the help or version text that it would print. */
+/**
+ * What Commander produced: the selected command, and the help or version text that it would print.
+ */
 export interface Heard {
   command: Program | undefined;
   text: string;
 }
 
-/** Columns of the help; the same everywhere, so that what documents show is what people see. */
+/** The help has a fixed width, so that it matches the documentation on any terminal. */
 const HELP_COLUMNS = 100;
 
 /** The commands that take a stack's name as their only, optional argument. */
@@ -35,7 +37,10 @@ const REF = [
 ] as const;
 const PATH = ["--path <folder>", "the folder in the repository at the URL"] as const;
 
-/** The commands and options as commander knows them. It neither exits nor prints: both end up in `heard`. */
+/**
+ * Declares the commands and options. Commander neither exits nor prints; its results go to
+ * `captured`.
+ */
 export function buildProgram(version: string, heard: Heard): Program {
   const program = new Program("lockstep")
     .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
@@ -194,7 +199,7 @@ function addCommands(program: Program): void {
     .option("--fast", "skip the pauses for reading");
 }
 
-/** What checks the text, holds a stack still, or lets something go. */
+/** Adds `validate`, and the commands that suspend, resume or release. */
 function addOrders(program: Program): void {
   program
     .command("validate")

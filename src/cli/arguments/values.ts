@@ -3,10 +3,10 @@ import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Command, CommandOf, CommandOptions, PreviewOf, SourceOptions } from "./command.ts";
 import { STACK_COMMANDS } from "./program.ts";
 
-/** What Commander made of the options, by their long names. */
+/** The option values from Commander, by their long names. */
 export type Values = Readonly<Record<string, unknown>>;
 
-/** The command that was typed, its options checked already. */
+/** Builds the command from options that are already validated. */
 export function commandOf(command: Program, values: Values): Command {
   const options = optionsOf(values);
   const [argument = ""] = command.args;
@@ -132,7 +132,7 @@ function otherCommandOf(command: Program, values: Values): Command {
   }
 }
 
-/** Whoever names a config file or a stack of it means it. */
+/** The configuration file is required if the user names it, or one of its stacks. */
 function pathOf(
   command: Program,
   { stack }: CommandOptions,
@@ -155,7 +155,7 @@ function optionsOf(values: Values): CommandOptions {
   };
 }
 
-/** Zero for what is no time to wait; `findWrongTimeout` told of it. */
+/** Returns 0 for a missing or invalid duration, which `validateTimeout` reports. */
 export function timeoutOf(values: Values): number {
   return parseDuration(textOf(values, "timeout") ?? "") ?? 0;
 }

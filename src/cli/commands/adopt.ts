@@ -27,8 +27,8 @@ import type { View } from "../terminal/palette.ts";
 type Adopting = CommandOf<"adopt">;
 
 /**
- * `adopt`: what others changed in the cluster, as an edit of the files of a working tree. Writes nothing to the cluster, and
- * commits nothing.
+ * `adopt`: copies drift from the cluster into the files of a working tree. It writes nothing to the
+ * cluster, and commits nothing.
  *
  * @returns the exit code.
  */
@@ -94,7 +94,10 @@ async function adopt(
   return describeAdoption(adoption, { status, files });
 }
 
-/** Renders the working tree, so that uncommitted changes are kept and count in the proof. */
+/**
+ * Renders the working tree rather than the commit, so that uncommitted changes are kept and are
+ * verified with the edits.
+ */
 async function adoptInBuilds(
   { setup, source: { inputs } }: Reconciler,
   drifts: readonly LocatedDrift<Drift>[],
@@ -115,7 +118,7 @@ async function adoptInBuilds(
   }
 }
 
-/** Without a namespace an id means every object of that kind and name. */
+/** An id without a namespace matches every object of that kind and name. */
 function isMeant(id: Drift["id"], ids: readonly string[]): boolean {
   if (ids.length === 0) return true;
   return ids.some((text) => {
@@ -145,7 +148,9 @@ function chooseCode({ stacks }: AdoptionDocument): number {
   return isLeft ? EXIT_CODES.open : EXIT_CODES.inSync;
 }
 
-/** The edit, or why there is none, by drift; with `--dry-run` the lines as well. */
+/**
+ * Lists the edit for each drift, or why there is none. With `--dry-run` it also prints the diffs.
+ */
 function renderAdoption(document: AdoptionDocument, { palette }: View): string {
   const sections = document.stacks.map((stack) => listAdoption(stack, document));
   return paintSections(sections, palette);

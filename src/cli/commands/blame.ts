@@ -58,7 +58,7 @@ export async function showBlame(
       return showRefusal(command, refusal, outside);
     }
     case "unknown":
-      // Where nobody knows what Git has, that is what is told.
+      // If Git cannot be read, report that rather than "not found".
       if (answer.refusal !== undefined) return showRefusal(command, answer.refusal, outside);
       if (answer.problems.length > 0) return showProblems(command, answer.problems, outside);
       return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);
@@ -67,7 +67,7 @@ export async function showBlame(
   }
 }
 
-/** The answer that says most: the object itself, then that it should be there, then why nobody can say. */
+/** The results of the stacks, from the most to the least informative. */
 const ORDER: readonly BlameAnswer["kind"][] = [
   "found",
   "missing",
@@ -76,18 +76,18 @@ const ORDER: readonly BlameAnswer["kind"][] = [
   "unknown",
 ];
 
-/** What Git has comes before what a stack only has left in the cluster. */
+/** A stack that has the object in Git ranks before one that has it as an orphan. */
 function rankOf(answer: BlameAnswer): number {
   const isLeft = answer.kind === "found" && !answer.blame.inGit;
   return ORDER.indexOf(answer.kind) + (isLeft ? 0.5 : 0);
 }
 
-/** Columns of the longest manager that is not cut off the table by its own length. */
+/** The widest that the manager column is padded to. */
 const WHO_MAX = 40;
 
 /**
- * Who owns what, one line for each field and owner in the order of the object, as `git blame` does it: manager, operation, how long
- * ago it last wrote to the object, the field, and what is special about it. What is simply from Git has no remark.
+ * Prints one line for each field and owner, like `git blame`: the manager, the operation, the age
+ * of its last write, the field and a remark. Fields that match Git have no remark.
  */
 export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
   const rows = [
@@ -121,7 +121,7 @@ function headOf(blame: Blame): Line {
   ];
 }
 
-/** That what was applied is not known is said: then Git's newest counts. */
+/** Names the commit that was compared, if the applied one could not be used. */
 function judgeText({ appliedRevision, judgedBy = "" }: Blame): string {
   if (appliedRevision === "" || judgedBy === "" || judgedBy === appliedRevision) return "";
   return `, compared with Git at ${shortCommit(judgedBy)}`;

@@ -5,7 +5,10 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import { shellText } from "../terminal/shell-quote.ts";
 
-/** Runs the embedded cluster alone until it is stopped, or says where the one is that another process runs. */
+/**
+ * Runs only the embedded cluster until it is stopped. If another process already runs it, prints
+ * how to connect.
+ */
 export async function runCluster(config: AgentConfig, outside: Outside): Promise<number> {
   const { isOwn, kubeconfig } = await outside.openEmbedded(config);
   outside.stdout(paintLines(linesOf(kubeconfig, isOwn), outside.palette));
@@ -17,7 +20,7 @@ function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
   const state = isOwn
     ? "The embedded cluster is running. Press Ctrl-C to stop it; its state is kept for the next start."
     : "The embedded cluster for this workDir is already running in another process.";
-  // What is exported is to hold in every folder.
+  // The exported path must be absolute, so that it works in any folder.
   const path = kubeconfig.startsWith("/")
     ? shellText(kubeconfig)
     : `"$PWD"/${shellText(kubeconfig)}`;

@@ -34,7 +34,10 @@ export async function showConsumers(
   return EXIT_CODES.inSync;
 }
 
-/** Who uses a Secret or ConfigMap, stack by stack: the workload, what another content does to it, and where it names it. */
+/**
+ * Lists, for each stack, the workloads that use a Secret or ConfigMap, whether a change restarts
+ * them, and the fields that refer to it.
+ */
 function renderConsumers({ stacks }: ConsumersDocument, { palette }: View): string {
   return paintSections(stacks.map(linesOf), palette);
 }

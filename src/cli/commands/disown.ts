@@ -15,9 +15,10 @@ import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
 /**
- * `disown <id>`: takes from a Secret or ConfigMap the owners that Wave gave it. @returns the exit code.
+ * `disown <id>`: removes the owner references that Wave added to a Secret or ConfigMap.
  *
- * @throws {ClusterError} when the cluster refuses it.
+ * @returns the exit code.
+ * @throws {ClusterError}
  */
 export async function showDisowned(
   command: CommandOf<"disown">,
@@ -37,7 +38,7 @@ export async function showDisowned(
   return EXIT_CODES.inSync;
 }
 
-/** Which workloads own a Secret or ConfigMap no more, stack by stack, and what is left to do. */
+/** Lists, for each stack, the removed owners and the remaining owners and finalizers. */
 function renderDisown({ stacks }: DisownDocument, { palette }: View): string {
   return paintSections(stacks.map(linesOf), palette);
 }

@@ -19,7 +19,7 @@ import { listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
 
-/** `drift`: how the cluster differs from Git, in words. Writes nothing. @returns the exit code. */
+/** `drift`: describes how the cluster differs from Git. Writes nothing. @returns the exit code. */
 export async function showDrift(
   command: CommandOptions,
   loaded: LoadedConfig,
@@ -30,7 +30,7 @@ export async function showDrift(
   return chooseCode(stacks);
 }
 
-/** An object that the cluster refuses to judge may differ as well: that is not "none". */
+/** An object with an API error may have drifted too, so it does not count as clean. */
 function chooseCode(stacks: readonly StackDifferences[]): number {
   if (stacks.some(isRefused)) return EXIT_CODES.refused;
   if (stacks.some(isTipRefused)) return EXIT_CODES.problem;
@@ -38,10 +38,13 @@ function chooseCode(stacks: readonly StackDifferences[]): number {
   return isClean ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
-/** Differences of the past that are told; JSON has all. */
+/** The most past differences in the text output. The JSON output has all. */
 const PAST_MAX = 10;
 
-/** Each difference in words: what is there now, with how certain the name is and what is done about it, then what was. */
+/**
+ * Lists the current differences, each with the certainty of its attribution and its outcome, and
+ * then the past ones.
+ */
 export function renderDifferences({ stacks }: DifferencesDocument, view: View): string {
   const sections = stacks.map((stack) => listDifferences(stack, view.nowMs));
   return paintSections(sections, view.palette);
@@ -85,7 +88,10 @@ function listDifference(each: Difference, nowMs: number): readonly Line[] {
   ];
 }
 
-/** The cluster records when a manager wrote to the object last: the field may have been written before. */
+/**
+ * managedFields records only a manager's last write to the object, so the field may have been
+ * written earlier.
+ */
 function sentenceOf(each: Difference, nowMs: number): string {
   return `${each.id}: ${each.words.what}${whenText(each, nowMs, "at least ")}`;
 }

@@ -42,7 +42,7 @@ function renderMarkdown({ stacks }: StatusDocument): string {
     .join("\n");
 }
 
-/** A folder can stand for one stack only. */
+/** `--path` must name a folder, and can replace the source of only one stack. */
 async function findPlanProblems(
   { folder }: PreviewOf,
   { stacks }: LoadedConfig,

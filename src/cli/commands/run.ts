@@ -22,8 +22,9 @@ import { type Line, paintLines } from "../terminal/line.ts";
 import { shellText } from "../terminal/shell-quote.ts";
 
 /**
- * The agent, begun anew with each configuration that is right, until it is told to end. A broken file is refused and the old
- * configuration stays. What a begun pass writes is written before the next configuration counts.
+ * Runs the agent until it is stopped, and restarts it when the configuration file changes. An
+ * invalid file is rejected, and the old configuration stays active. A running pass ends before the
+ * new configuration takes effect.
  */
 export async function keepRunning(
   options: CommandOptions,
@@ -38,7 +39,7 @@ export async function keepRunning(
   return EXIT_CODES.inSync;
 }
 
-/** @returns the next configuration; `undefined` when the agent was told to end. */
+/** @returns the next configuration, or `undefined` if the agent was stopped. */
 async function runOnce(
   options: CommandOptions,
   loaded: LoadedConfig,
@@ -65,7 +66,8 @@ async function runOnce(
   }
   const stopWatching = outside.watchConfig(options.config, take);
   try {
-    // Only the agent makes the example: what a look makes, a running agent would take for the new history.
+    // Only `run` creates the example repository. If a read-only command recreated it, a running
+    // agent would see a rewritten history.
     const examples = await Promise.all(
       stacks.map(async (stack) => outside.seedExample(config, stack)),
     );
@@ -85,7 +87,10 @@ interface Taken {
   readonly lints: readonly string[];
 }
 
-/** The configuration as the file has it now, or what is wrong with it. Never throws: a file that cannot be read ends no agent. */
+/**
+ * Reads the configuration again, or returns the error text. It never throws, because an unreadable
+ * file must not stop the agent.
+ */
 async function readAgain(options: CommandOptions, outside: Outside): Promise<Taken | string> {
   const { log, readConfig } = outside;
   const lints: string[] = [];
@@ -102,9 +107,9 @@ async function readAgain(options: CommandOptions, outside: Outside): Promise<Tak
 }
 
 /**
- * The agent with one configuration, until it is told to end.
+ * Runs the agent with one configuration until the signal aborts.
  *
- * @param examples For each stack the path of the example repository, where its source is that.
+ * @param examples For each stack, the path of the example repository if that is its source.
  */
 async function runAgent(
   loaded: LoadedConfig,
@@ -115,7 +120,9 @@ async function runAgent(
   await runOn(loaded, examples, outside, progress).finally(() => progress.end());
 }
 
-/** From the start of the cluster and the servers to their end. */
+/**
+ * Starts the embedded cluster and the HTTP servers, runs the stacks, and then stops the servers.
+ */
 async function runOn(
   loaded: LoadedConfig,
   examples: readonly (string | undefined)[],
@@ -165,7 +172,7 @@ async function runOn(
                 logRejection(outside.log, { previous, next });
               }
               previous = next;
-              // Whoever only watches, or is off, has nothing to be tried with.
+              // The hint's commands would have no effect on a standby, or on a stack that is off.
               if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
               progress.print(hint);
               hint = "";
@@ -196,7 +203,7 @@ async function startEmbedded(
   return embedded;
 }
 
-/** What is followed, and where to look. */
+/** Logs the tracked sources and the addresses of the servers. */
 function tellStart({ config, stacks }: LoadedConfig, { log }: Outside): void {
   for (const { name, source } of stacks) {
     const { path } = source;
@@ -214,7 +221,7 @@ function urlOf({ host, port }: Listen): string {
   return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** What to try with the example, told once when it is in sync; empty for everybody else. */
+/** The commands to try once the example is in sync. Empty if no stack uses the example. */
 function hintOf(
   { config, stacks }: LoadedConfig,
   examples: readonly (string | undefined)[],
@@ -233,14 +240,14 @@ function hintOf(
   );
 }
 
-/** What a newcomer has before them. Paths are as they are typed in the folder of the command. */
+/** The locations that the hint names. Paths are relative to the working directory. */
 export interface Surroundings {
   readonly kubeconfig: string;
   readonly repository: string;
   readonly pageUrl: string;
-  /** Of the drift reports. */
+  /** The report branch. */
   readonly branch: string;
-  /** Path of the report for people on that branch. */
+  /** The path of the Markdown report on that branch. */
   readonly report: string;
 }
 

@@ -11,15 +11,15 @@ import { chooseExitCode } from "../output/exit-code.ts";
 import { renderStatus } from "../status/report.ts";
 
 /**
- * The status of a stack that no agent has looked at: whether its repository is there is all that can be said. A remote one is
- * not asked: `status` needs the cluster alone.
+ * The status of a stack that no agent has synced yet. It checks only that a local repository
+ * exists. A remote one is not fetched, because `status` must need only the cluster.
  */
 export async function describeUnseen(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();
   return { ...stack.status, refusals: stack.errors.list() };
 }
 
-/** What the agent last wrote into the stacks' parents. */
+/** `status`: prints the status that the agent last stored for each stack. */
 export async function showStatus(
   command: CommandOptions,
   loaded: LoadedConfig,

@@ -9,7 +9,11 @@ import { printContext } from "../context/target.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 
-/** Holds the named stack still, or lets it go on: whichever agent holds it sees that at once. @throws {ClusterError} */
+/**
+ * Suspends or resumes the named stack. Its leader sees the change at once.
+ *
+ * @throws {ClusterError}
+ */
 export async function suspendStacks(
   command: CommandOf<"suspend" | "resume">,
   loaded: LoadedConfig,
@@ -34,14 +38,14 @@ function endOf(until: string | undefined, nowMs: number): string {
   return new Date(durationMs === undefined ? Date.parse(until) : nowMs + durationMs).toISOString();
 }
 
-/** A stack that was held still, and until when (RFC 3339; empty: until somebody resumes it), or that goes on. */
+/** The result of `suspend` or `resume`. */
 export interface Suspended {
   readonly stack: string;
-  /** `undefined`: it goes on. */
+  /** `undefined` after `resume`. `until` is an RFC 3339 time, or empty for no end. */
   readonly suspension: { readonly reason: string; readonly until: string } | undefined;
 }
 
-/** What `suspend` and `resume` did, as a line or as one JSON document. */
+/** Renders the result as one line, or as a JSON document. */
 export function renderSuspension(
   { stack, suspension }: Suspended,
   output: "text" | "json",

@@ -85,7 +85,9 @@ async function isNewAndUnreachable(
   return errors.has("source");
 }
 
-/** A commit can be the tip of many stacks; a person has seen what one of them would delete. */
+/**
+ * One commit can be the tip of several stacks, but the user has reviewed the deletes of only one.
+ */
 function findConfirmProblems(
   { confirmedPrune, stack }: CommandOf<"sync">,
   { config }: LoadedConfig,
@@ -95,7 +97,10 @@ function findConfirmProblems(
   return [needsOneStack("--confirm-prune", count, "whose deletions to confirm")];
 }
 
-/** A confirmation is for what a person has seen: the branch may have moved since. */
+/**
+ * The error for a confirmation of a commit that is not the tip. The branch may have moved since the
+ * user reviewed it.
+ */
 function withWrongCommit(
   { status: seen, source: { tip }, setup }: Reconciler,
   commit: string,

@@ -15,8 +15,8 @@ import { warningLine } from "../output/warnings.ts";
 import { paintLines } from "../terminal/line.ts";
 
 /**
- * Checks the manifests of the stacks, or of a folder in place of their repositories. Needs no cluster: what only the
- * server knows is left to `plan`.
+ * Validates the manifests of the stacks, or of a local folder instead. It needs no cluster, so
+ * server-side validation is left to `plan`.
  *
  * @returns the exit code.
  */
@@ -50,7 +50,7 @@ export async function validateManifests(
   const found = { problems, objects: manifests.length, ...describeLeftOut(leftOut) };
   if (command.output === "json") {
     for (const warning of warnings) outside.log.warn(warning);
-    // A document with problems has the form of every command's.
+    // With validation errors, the JSON has the same shape as for every other command.
     outside.stdout(renderJson(problems.length > 0 ? { stacks: [], ...found } : found));
   } else showFound({ ...found, warnings }, stacks.length, outside);
   return problems.length > 0 ? EXIT_CODES.problem : EXIT_CODES.inSync;
@@ -58,7 +58,7 @@ export async function validateManifests(
 
 interface Found {
   readonly problems: readonly Problem[];
-  /** In the stacks without problems that keep a commit out. */
+  /** The number of objects in the stacks whose commit is valid. */
   readonly objects: number;
   readonly leftOut?: LeftOutStatus;
   readonly warnings: readonly string[];

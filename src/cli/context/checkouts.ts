@@ -12,7 +12,10 @@ import { compileHealth } from "../../core/rollout/health/compile-health.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Outside } from "./outside.ts";
 
-/** What Git says of each stack, without asking a cluster: which kinds have a namespace is left to the manifests. */
+/**
+ * Checks out each stack's tip without a cluster. The scope of a kind is inferred from the
+ * manifests.
+ */
 export async function checkOutAll(
   stacks: readonly StackConfig[],
   config: AgentConfig,

@@ -9,19 +9,22 @@ import type { Outside } from "./outside.ts";
 
 export interface LoadedConfig {
   readonly config: AgentConfig;
-  /** The stacks that the command is about. */
+  /** The stacks that the command selects. */
   readonly stacks: readonly StackConfig[];
   /** There is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
   readonly preview?: PreviewOf;
 }
 
-/** A folder of manifests as one stack; in a check-out of manifests there is no config file. */
+/**
+ * The configuration for validating a folder of manifests as one stack, when there is no
+ * configuration file.
+ */
 const WITHOUT_FILE = `cluster: { name: none, connect: embedded }
 stacks: [{ name: folder, source: { url: . } }]
 `;
 
-/** Reads the config file of a command and chooses its stacks. Lints go to the log. */
+/** Reads a command's configuration file and selects its stacks. Warnings go to the log. */
 export async function loadConfig(
   options: CommandOptions & { readonly isConfigOptional?: boolean },
   outside: Pick<Outside, "readConfig" | "log">,

@@ -27,8 +27,8 @@ export async function withFullIds(
 }
 
 /**
- * Turns `deploy/web` or `Deployment/shop/web` into a full id. Text that is not an id, and an id whose kind the cluster
- * does not serve, are left for the command to judge: Git may have that kind.
+ * Turns `deploy/web` or `Deployment/shop/web` into a full id. Text that is not an id is returned as
+ * it is. So is an id whose kind the cluster does not serve, because Git may define that kind.
  *
  * @throws {ClusterError}
  */
@@ -58,7 +58,7 @@ async function resolveId(
   };
 }
 
-/** The id of a Secret or ConfigMap as typed. */
+/** Parses the id of a Secret or ConfigMap. */
 export function parseSourceId(typed: string): Parsed<ObjectId> {
   const id = parseObjectId(typed);
   if (id !== undefined && isSource(id)) return { ok: true, value: id };

@@ -29,7 +29,6 @@ export interface OpenedStack {
   readonly openPreviews?: (() => PreviewPublisher) | undefined;
 }
 
-/** What a stack is opened with. */
 export interface StackToOpen {
   readonly config: AgentConfig;
   readonly stack: StackConfig;
@@ -38,22 +37,30 @@ export interface StackToOpen {
   readonly preview: PreviewOf;
 }
 
-/** What a command has of the world. `main.ts` makes it; nothing in `cli` reaches further. */
+/**
+ * All I/O that a command can use. `main.ts` creates it, and nothing in `cli` imports an adapter.
+ */
 export interface Outside {
-  /** The text of the configuration file, `undefined` when there is no such file, or why it cannot be read. */
+  /** Reads a file. The value is `undefined` if the file does not exist. */
   readonly readConfig: (path: string) => Promise<Parsed<string | undefined>>;
   /**
-   * Has the configuration file taken at once and whenever it may have changed, one call at a time; again after a while when it was
-   * not taken (`false`). `take` does not throw. @returns the stop function.
+   * Calls `take` at once and whenever the file may have changed, one call at a time. If `take`
+   * returns false, it is called again after a delay. It must not throw.
+   *
+   * @returns the stop function.
    */
   readonly watchConfig: (path: string, take: () => Promise<boolean>) => () => void;
-  /** Ends the connection to the cluster; the next stack that is opened makes a new one. */
+  /** Closes the cluster connection. The next stack that is opened makes a new one. */
   readonly disconnect: () => Promise<void>;
-  /** Makes the example repository when the config names one that is not there yet. @returns where it is, as typed here; `undefined` for any other source. */
+  /**
+   * Creates the example repository if the configuration names it and it does not exist yet.
+   *
+   * @returns its path from the working directory, or `undefined` for any other source.
+   */
   readonly seedExample: (config: AgentConfig, stack: StackConfig) => Promise<string | undefined>;
   /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
   readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
-  /** What the demo plays on. */
+  /** Creates the demo's temporary environment. */
   readonly openDemo: () => Promise<DemoStage>;
   /** Connects to the cluster and the repository. @throws {ClusterError} @throws {SourceError} */
   readonly openStack: (
@@ -61,9 +68,9 @@ export interface Outside {
     stack: StackConfig,
     preview: PreviewOf,
   ) => Promise<OpenedStack>;
-  /** The repository alone. @throws {SourceError} */
+  /** Opens only the repository. @throws {SourceError} */
   readonly openSource: (config: AgentConfig, stack: StackConfig, preview?: PreviewOf) => SourcePort;
-  /** The cluster alone. */
+  /** Connects only to the cluster. */
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
   readonly openForge: (config: PullRequestConfig) => ForgePort;
   readonly locateSource: SourceLocator;
@@ -78,45 +85,56 @@ export interface Outside {
   readonly sha256: (text: string) => string;
   readonly version: string;
   readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
-  /** A folder of the working tree in place of a repository, opened anew at each call; or what is wrong with its name. */
+  /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
   readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**
-   * The files of a working tree: of the folder that a person typed, else of the source where that is a folder with one, else of the
-   * present folder. Or what is wrong with the folder's name.
+   * Opens the working tree in the given folder. The default is the source if that is a local
+   * working tree, and otherwise the current folder.
    */
   readonly openWorkTree: (
     stacks: readonly StackConfig[],
     written: string | undefined,
   ) => Promise<Parsed<WorkTreePort>>;
-  /** Probes, the page, and the listener for hooks where the config has one. @throws {ListenError} @returns the stop function. */
+  /**
+   * Starts the servers for probes, the status page and, if configured, webhooks.
+   *
+   * @returns the stop function.
+   * @throws {ListenError}
+   */
   readonly serve: (config: AgentConfig, live: Served) => Promise<() => Promise<void>>;
   readonly schedule: SchedulePort;
   readonly log: LogPort;
-  /** Sends log lines through `print` until the returned function is called: a frame on the terminal stays whole. */
+  /**
+   * Sends log lines through `print` until the returned function is called, so that they do not
+   * break the progress frame.
+   */
   readonly redirectLog: (print: (line: string) => void) => () => void;
   readonly stdout: (text: string) => void;
   readonly stderr: Screen;
   readonly palette: Palette;
   readonly now: () => number;
-  /** Aborted when the person or the supervisor asks us to end. */
+  /** Aborted on SIGINT or SIGTERM. */
   readonly signal: AbortSignal;
 }
 
-/** The embedded cluster, as a person reaches it. */
+/** How to connect to the embedded cluster. */
 export interface RunningEmbedded {
-  /** Path of its kubeconfig, as typed in this folder. */
+  /** The path of its kubeconfig, from the working directory. */
   readonly kubeconfig: string;
   /** Whether this process runs it. */
   readonly isOwn: boolean;
 }
 
-/** What the servers show. */
+/** What the HTTP servers read from the running agent. */
 interface Served {
   readonly view: LiveView;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
   readonly findStuck: () => readonly string[];
-  /** Has the stacks of these repositories look, all when no URL is among them. @returns how many. */
+  /**
+   * Makes the stacks of these repositories fetch, or all stacks if none of the names is a URL.
+   * @returns the number of stacks.
+   */
   readonly ring: (repositories: readonly string[]) => number;
 }
 

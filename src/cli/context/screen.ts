@@ -2,7 +2,7 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { choosePalette, PLAIN } from "../terminal/palette.ts";
 import type { Screen } from "./outside.ts";
 
-/** What is written to for people: a stream of this process, which may be a terminal. */
+/** Wraps an output stream, which may be a terminal. */
 export function openScreen(
   stream: Pick<NodeJS.WriteStream, "isTTY" | "columns" | "rows" | "write">,
   environment: Pick<Parameters<typeof choosePalette>[0], "noColor" | "term">,

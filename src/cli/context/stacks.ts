@@ -4,7 +4,7 @@ import type { PreviewOf } from "../arguments/command.ts";
 import type { LoadedConfig } from "./config.ts";
 import type { OpenedStack, Outside, StackToOpen } from "./outside.ts";
 
-/** Opens the stacks of a command side by side, uses them, and closes them whatever happened. */
+/** Opens the command's stacks concurrently, calls `use` for each, and always closes them. */
 export async function withStacks<Result>(
   loaded: LoadedConfig,
   outside: Outside,
@@ -29,8 +29,8 @@ export async function withAllStacks<Result>(
 }
 
 /**
- * What is previewed of another stack of the config beside the one that is opened. Merging a branch changes all stacks that are read
- * from its repository; a folder stands for one of them.
+ * What to preview of another stack of the configuration. A ref applies to every stack with the same
+ * source, because merging it changes them all. A folder applies to one stack only.
  */
 export function siblingPreview(
   { source }: StackConfig,

@@ -10,7 +10,10 @@ import { paintLines } from "../terminal/line.ts";
 import { type LoadedConfig, withConnection } from "./config.ts";
 import type { Outside } from "./outside.ts";
 
-/** A configuration without a file, for the cluster that kubectl would use. Clones go to a temporary folder. */
+/**
+ * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
+ * temporary folder.
+ */
 export async function configOf(
   stack: JsonObject,
   options: CommandOptions,
@@ -55,7 +58,7 @@ export async function describeTypedStack(
   }
 }
 
-/** The advice of Git errors names configuration keys, and here there is no file. */
+/** Git errors name configuration keys. Without a file, they must name the flags instead. */
 function withFlagNames(message: string): string {
   return message
     .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")

@@ -2,7 +2,7 @@ import type { CommandOptions } from "../arguments/command.ts";
 import type { Outside } from "../context/outside.ts";
 import type { View } from "../terminal/palette.ts";
 
-/** Prints the result of a command: as JSON, or as the text that `render` makes of it. */
+/** Prints the result of a command as JSON, or as text with `render`. */
 export function showDocument<Document extends object>(
   { output }: CommandOptions,
   document: Document,

@@ -8,7 +8,7 @@ import type { Palette } from "../terminal/palette.ts";
 import { renderJson } from "./document.ts";
 import { EXIT_CODES } from "./exit-code.ts";
 
-/** Prints the problems that end a command. @returns the exit code. */
+/** Prints the validation errors that end a command. @returns the exit code. */
 export function showProblems(
   { output }: Pick<CommandOptions, "output">,
   problems: readonly Problem[],
@@ -19,7 +19,7 @@ export function showProblems(
   return EXIT_CODES.problem;
 }
 
-/** Problems of arguments, configuration or manifests, one line each. */
+/** Renders errors in arguments, configuration or manifests, one on each line. */
 export function renderProblems(problems: readonly Problem[], palette: Palette): string {
   return paintLines(
     problems.map((problem) => [{ text: describeProblem(problem), tone: "bad" }]),
@@ -27,7 +27,7 @@ export function renderProblems(problems: readonly Problem[], palette: Palette): 
   );
 }
 
-/** Prints the refusal that ends a command. @returns the exit code. */
+/** Prints the API, Git or forge error that ends a command. @returns the exit code. */
 export function showRefusal(
   { output }: Pick<CommandOptions, "output">,
   refusal: RefusalStatus,
@@ -38,12 +38,12 @@ export function showRefusal(
   return EXIT_CODES.refused;
 }
 
-/** What the cluster or the repository refused, in one line. */
+/** Renders an API, Git or forge error on one line. */
 export function renderRefusal(refusal: RefusalStatus, palette: Palette): string {
   return paintLines([[{ text: `error: ${describeRefusal(refusal)}`, tone: "bad" }]], palette);
 }
 
-/** Where a defect was thrown, not what it was about: an error's own fields may hold an object of the cluster. */
+/** Only the stack trace of an internal error. Its other fields may contain a cluster object. */
 export function detailOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

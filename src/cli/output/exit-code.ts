@@ -5,26 +5,26 @@ import { isTipRefused } from "../../core/documents/status-predicates.ts";
 export const EXIT_CODES = {
   /** Also when drift was found and reverted. */
   inSync: 0,
-  /** Open drift, or an object or component that is held, stalled, refused or not rolled out. */
+  /** Open drift, or an object that is held, stalled, rejected or not rolled out. */
   open: 1,
-  /** The user's text is wrong: arguments, configuration, or a revision that was not applied. */
+  /** Invalid arguments, configuration or manifests. */
   problem: 2,
-  /** The cluster, the repository or the forge refused the whole. */
+  /** An API, Git or forge error that affects a whole stack or command. */
   refused: 3,
-  /** A defect of this program. */
+  /** An internal error. */
   defect: 70,
 } as const;
 
 type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
-/** The exit code that a status stands for: the worst of its stacks. */
+/** The worst exit code among the stacks. */
 export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
   if (stacks.some(isRefused)) return EXIT_CODES.refused;
   if (stacks.some(isTipRefused)) return EXIT_CODES.problem;
   return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.inSync : EXIT_CODES.open;
 }
 
-/** Whether the cluster or the repository refused the whole stack. */
+/** Whether the stack has an API or Git error that is not about a single object. */
 export function isRefused({ refusals }: Pick<StackStatus, "refusals">): boolean {
   return refusals.some(({ id }) => id === "");
 }

@@ -9,8 +9,8 @@ export function warningLine(text: string): Line {
 }
 
 /**
- * The context for a command that checks input. With text output, what the command itself warns of is printed as text, also
- * in a pipe. The log of the agent's parts keeps its format.
+ * The context for a command that checks input. With text output, the command's own warnings are
+ * printed as text, even in a pipe. The agent's log keeps its format.
  */
 export function withTextWarnings({ output }: CommandOptions, outside: Outside): Outside {
   const { log, stderr } = outside;

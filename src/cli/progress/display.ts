@@ -13,9 +13,12 @@ import { logPass } from "./log-entries.ts";
 
 /** Live progress of stacks: a frame that is redrawn on a terminal, a line for each change in a pipe. */
 export interface Progress {
-  /** @param holder The other agent that holds the stack, so that what is done is not our doing. */
+  /**
+   * @param holder The other agent that holds the stack's Lease, if any. Its writes are not shown as
+   * ours.
+   */
   show(status: StackStatus, holder?: string, steps?: readonly PassStep[]): void;
-  /** A line of the log, above the frame. */
+  /** Prints a log line above the frame. */
   print(text: string): void;
   end(): void;
 }
@@ -80,14 +83,20 @@ function lineProgress(screen: Screen, now: () => number): Progress {
   };
 }
 
-/** What was told of each stack since it is ours, so that nothing is told that another agent did. */
+/**
+ * The last status that was printed for each stack since this process began to lead it, so that
+ * another agent's work is not printed.
+ */
 interface OwnTurns {
-  /** Takes the next status of a stack that is ours. @returns the one before it; `undefined`: our turn begins with this one. */
+  /**
+   * Records the next status of a stack that this process leads. `previous` is `undefined` for the
+   * first one of a term.
+   */
   next(status: StackStatus): {
     readonly previous: StackStatus | undefined;
     readonly times: ProgressTimes;
   };
-  /** Another agent holds the stack at this moment. */
+  /** Records that another agent leads the stack. */
   watch(stack: string): void;
 }
 
@@ -118,7 +127,7 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
   const own = openOwnTurns(now);
   const frame = openTerminalFrame(screen);
 
-  /** The frame shows what is; what came and went stays above it, told by the agent that did it. */
+  /** The frame shows only the current state, so new drift is printed above it, where it stays. */
   function tellNews(status: StackStatus): void {
     const { previous, times } = own.next(status);
     const news = findDriftNews(previous, status, times);
@@ -145,7 +154,10 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
   };
 }
 
-/** As the frame begins, and whole: a path is longer than a row. */
+/**
+ * Starts like a line of the frame, but is wrapped rather than cut, because a field path can be
+ * longer than a row.
+ */
 function driftLines(stack: string, text: string, columns: number): readonly Line[] {
   const head: Line = [{ text: stack, tone: "strong" }, ": ", { text: "drift", tone: "bad" }, ": "];
   const indent = " ".repeat(4);

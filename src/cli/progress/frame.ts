@@ -9,20 +9,21 @@ import { fitLine } from "../terminal/fit.ts";
 import { type Line, paintLine } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
 
-/** Columns of a tier's bar. */
+/** The width of a tier's progress bar. */
 const BAR_COLUMNS = 20;
 
-/** How a frame is shown, and in how much room. */
+/** The size and style of a frame. */
 interface FrameView extends View {
   readonly columns: number;
   readonly rows: number;
-  /** For stacks that another agent holds, by name: who that is. */
+  /** The Lease holder of each stack that another agent leads, by stack name. */
   readonly holders?: ReadonlyMap<string, string>;
 }
 
 /**
- * The live progress of stacks for a terminal: for each a sentence, what is wrong, and a row per tier with what its
- * objects wait for. Never higher than `rows - 1` lines nor wider than `columns - 1`: a taller frame could not be redrawn.
+ * Renders the live progress for a terminal. Each stack gets a summary, its errors, and a row per
+ * tier with what its objects wait for. The frame has at most `rows - 1` lines and `columns - 1`
+ * columns, because a larger one could not be redrawn.
  */
 export function progressFrame(stacks: readonly StackStatus[], view: FrameView): readonly string[] {
   const rowsMax = Math.max(1, view.rows - 1);
@@ -45,7 +46,7 @@ interface TierRows {
   readonly details: readonly Line[];
 }
 
-/** When the room is short, tiers at rest go first: they need nobody's eyes. */
+/** If the frame does not fit, settled tiers are dropped first. */
 function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);

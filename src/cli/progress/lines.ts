@@ -30,10 +30,10 @@ import { paintLine } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 
 /**
- * What changed from one status of a stack to the next, as lines for a pipe, each beginning with the stack's name.
+ * Describes the changes between two statuses as lines for a pipe. Each line begins with the stack's
+ * name.
  *
- * @param previous `undefined` at the start: then what is ready already is not told.
- * @param times Ages are relative to the present one.
+ * @param previous `undefined` at the start, when objects that are already ready are left out.
  */
 export function progressLines(
   previous: StackStatus | undefined,
@@ -47,7 +47,7 @@ export function progressLines(
   return [
     ...tellCommit(step),
     ...tellFaults(step),
-    // What somebody did stands before what became of it.
+    // Drift is printed before the changes that it causes.
     ...findDriftNews(previous, next, times).map((text) => `drift: ${text}`),
     ...tellTiers(step),
     ...tellOrphans(step),
@@ -59,11 +59,14 @@ export function progressLines(
 /** Epoch milliseconds. */
 export interface ProgressTimes {
   readonly nowMs: number;
-  /** When this progress began, or when another agent last held the stack. */
+  /** When this display started, or when another agent last led the stack. */
   readonly startedAtMs: number;
 }
 
-/** The drift that was found since the status before, in words. At the start, what an earlier run or another agent reverted is no news. */
+/**
+ * Describes the drift that is new since the previous status. At the start, reverts by an earlier
+ * run or another agent are left out.
+ */
 export function findDriftNews(
   previous: StackStatus | undefined,
   next: StackStatus,
@@ -85,7 +88,7 @@ export function findNewDrift(
   );
 }
 
-/** It was over before this progress began. */
+/** Whether the drift was reverted or ignored before this display started. */
 function isOfEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: number): boolean {
   const isOver = action === "reverted" || action === "ignored";
   return isOver && !(Date.parse(seenAt) >= startedAtMs);
@@ -96,7 +99,7 @@ interface ProgressStep extends Wording {
   readonly next: StackStatus;
 }
 
-/** The objects of such a status are old, so only the errors are news. */
+/** During an outage the objects in the status are stale, so only new errors are printed. */
 function tellOutage(step: ProgressStep): readonly string[] {
   const { previous, next } = step;
   const errors = tellFaults(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
@@ -148,14 +151,16 @@ function tellTiers(step: ProgressStep): readonly string[] {
 interface ObjectNews {
   readonly name: string;
   readonly text: string;
-  /** What the line says when it stands for several objects. Stalls and skips have none, and are always listed. */
+  /**
+   * The text for a line that covers several objects. Stalls and skips have none, so each is listed.
+   */
   readonly plural?: string | undefined;
 }
 
 /** Up to this size, a stack gets a line for every change of every object. */
 const SMALL_STACK_MAX = 20;
 
-/** In a larger stack, more objects than this with the same news share one line. */
+/** In a larger stack, more than this many objects with the same change share one line. */
 const ALIKE_MAX = 3;
 
 function joinAlike(news: readonly ObjectNews[], { objects }: StackStatus): readonly string[] {
@@ -200,13 +205,13 @@ function tellObject(
   ];
 }
 
-/** At the start nobody knows what was applied before: then what this very pass wrote counts. */
+/** At the start there is no previous status, so only the writes of this pass count. */
 function wasApplied(
   { action, appliedRevision }: ObjectStatus,
   before: ObjectStatus | undefined,
   { previous, next }: ProgressStep,
 ): boolean {
-  // What was deleted to be made anew names no commit until it is there again.
+  // An object that was deleted to be recreated has no applied revision until it exists again.
   if (appliedRevision === "") return false;
   // A suspended stack lists what it would apply.
   if (previous === undefined && next.suspended !== undefined) return false;
@@ -216,8 +221,8 @@ function wasApplied(
 }
 
 /**
- * At the start what is ready is no news. A step that was planned and not done in this pass, as when a newer commit came in
- * between, is told once it is done.
+ * Whether to omit a phase change. At the start, ready objects are omitted. A planned step that did
+ * not run, for example because of a newer commit, is printed once it does.
  */
 function isNoMove(object: ObjectStatus, { previous, next }: ProgressStep): boolean {
   if (previous === undefined && isSettled(object)) return true;
@@ -226,7 +231,9 @@ function isNoMove(object: ObjectStatus, { previous, next }: ProgressStep): boole
   return isWrite && phase === "ApplyingChanges" && appliedRevision !== next.revision;
 }
 
-/** What was seen there (`have`) moves with every pod: a pipe gets a line only when the reason is another one. */
+/**
+ * `have` changes with every pod, so it is left out: a pipe gets a new line only for a new reason.
+ */
 function blockerIdentity({ to, gate, reason }: ObjectStatus["blockers"][number]): string {
   return JSON.stringify([to, gate, reason]);
 }
@@ -235,7 +242,10 @@ function takeOverText({ takesOver = [] }: ObjectStatus): string {
   return takesOver.length === 0 ? "" : `, taken over from ${takesOver.join(", ")}`;
 }
 
-/** Phases in words; `undefined`: the blockers, or the line about the apply, say it. */
+/**
+ * The word for each phase. `undefined` where the blockers or the "applied" line already describe
+ * it.
+ */
 const PHASE_WORDS: Readonly<Record<Phase, string | undefined>> = {
   Pending: undefined,
   DelayingChanges: undefined,
@@ -260,7 +270,7 @@ function tellPhase(
   return [{ name: seen.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
 }
 
-/** The cause of a stall, or who has it skipped and until when. */
+/** The cause of a stall, or who skipped the object and until when. */
 function whyOf(object: ObjectStatus, nowMs: number): string | undefined {
   if (object.skip !== undefined) return explainSkip(object.skip);
   return object.cause === undefined ? undefined : describeNotes(object, nowMs)[0];
@@ -274,7 +284,7 @@ function tellOrphans({ previous, next, name }: ProgressStep): readonly string[] 
   });
 }
 
-/** What an orphan waits for may change often: a pipe gets a line only when something else becomes of it. */
+/** An orphan's reason may change often, so a pipe gets a new line only for a new action. */
 function orphanState({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }

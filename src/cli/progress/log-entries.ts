@@ -11,7 +11,7 @@ import { findNew } from "../status/descriptions.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";
 
 interface StatusChange {
-  /** `undefined` at the start of this agent's turn. */
+  /** `undefined` at the start of this agent's term. */
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
 }

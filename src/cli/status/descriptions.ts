@@ -30,7 +30,7 @@ export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: Wording
   return `${explainHeld(blocker, name)} (${note})`;
 }
 
-/** What is still to be done reads otherwise. */
+/** The wording of drift actions in a plan. */
 const PLANNED: ReadonlyMap<string, string> = new Map([
   ["reverted", "would be reverted"],
   ["contested", "would be reverted after a backoff; the field is contested"],
@@ -41,15 +41,16 @@ interface ChangeView extends Wording {
 }
 
 /**
- * A drift in words: `Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted`. Where the
- * cluster recorded no time, it says when the agent saw it: `somebody deleted it, seen 2m ago`.
+ * Describes a drift: `Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago:
+ * reverted`. If the cluster recorded no time, it gives the time when the agent saw the drift: `seen
+ * 2m ago`.
  */
 export function describeChange(drift: DriftStatus, { name, nowMs, tense }: ChangeView): string {
   const planned = tense === "planned" ? PLANNED.get(drift.action) : undefined;
   return `${name(drift.id)}: ${explainChange(drift)}${whenText(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
 }
 
-/** That it was seen just now is no more than that it is told. */
+/** The age of a drift. "Seen 0s ago" adds nothing, and is omitted. */
 export function whenText(
   drift: Parameters<typeof findDriftTime>[0],
   nowMs: number,
@@ -61,7 +62,7 @@ export function whenText(
   return age === "" ? "" : `, ${bound}${age} ago`;
 }
 
-/** The cause of a stall, a mode of its own, the conditions of an object and what it gives up, in words. */
+/** Describes an object's released fields, stall cause, own mode and conditions. */
 export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, releases = [] } = object;
   const released = releases.length === 0 ? [] : [explainReleases({ releases })];
@@ -77,19 +78,21 @@ export function describeNotes(object: ObjectStatus, nowMs: number): readonly str
   ];
 }
 
-/** The blockers and notes of an object, to stand below its row. */
+/** The blockers and notes of an object, as lines below its row. */
 export function listDetails(object: ObjectStatus, view: Wording): readonly Line[] {
   const blockers = object.blockers.map((each) => describeBlocker(each, view));
   return [...blockers, ...describeNotes(object, view.nowMs)].map((text) => [`      ${text}`]);
 }
 
-/** Equal for a drift that is still the same one, in the same state: what was told of it needs not be told again. */
+/**
+ * A key that changes only if the drift or its action does, so that the same drift is printed once.
+ */
 export function driftState(drift: DriftStatus): string {
   const { id, path, manager, live, at, seenAt, action } = drift;
   return JSON.stringify([id, path, manager, live, at, seenAt, action]);
 }
 
-/** The items whose key none of the earlier ones had. */
+/** The items whose key is not in `before`. */
 export function findNew<Item>(
   items: readonly Item[],
   before: readonly Item[] | undefined,
@@ -99,10 +102,13 @@ export function findNew<Item>(
   return items.filter((item) => !known.has(keyOf(item)));
 }
 
-/** What becomes of some orphans, and which those are. */
+/** Orphans that share the same explanation. */
 export type OrphanGroup = readonly [text: string, ids: readonly [string, ...string[]]];
 
-/** Orphans by what becomes of them, in the order of the first of each: what holds many at once is told once. */
+/**
+ * Groups orphans by their explanation, in order of first appearance, so that a shared hold is
+ * printed once.
+ */
 export function groupOrphans(
   orphans: readonly OrphanStatus[],
   tense: "done" | "planned" = "done",
@@ -118,10 +124,10 @@ export function groupOrphans(
 }
 
 /**
- * How long ago something was, as people say it: `45s`, `3m`, `2h5m`, `3d`.
+ * Formats an age: `45s`, `3m`, `2h5m`, `3d`. An invalid time gives an empty string. A future time
+ * gives `0s`, because clocks differ.
  *
- * @param since RFC 3339.
- * @returns Empty when `since` is no time. A time in the future is `0s`: clocks differ.
+ * @param since An RFC 3339 time.
  */
 export function ageText(since: string, nowMs: number): string {
   const sinceMs = Date.parse(since);

@@ -14,7 +14,7 @@ import { describeBlocker, listDetails, type Wording } from "./descriptions.ts";
 import { listRemarks } from "./remarks.ts";
 import { listFaults, tellOnce } from "./summary.ts";
 
-/** What a sync would do with an object, as a verb; what is not in it would stay as it is. */
+/** The verbs for what a sync would do with an object. An unchanged object has none. */
 const VERBS = [
   "take over",
   "create",
@@ -33,8 +33,8 @@ const VERBS = [
 type Verb = (typeof VERBS)[number];
 
 /**
- * What a sync would do, for people: first what would be taken over from other managers, then by tier, then the counts.
- * Objects that would stay as they are, are only counted.
+ * Renders a plan as text: take-overs from other field managers first, then the objects by tier,
+ * then the counts. Unchanged objects are only counted.
  */
 export function renderPlan(
   { stacks }: StatusDocument,
@@ -59,7 +59,10 @@ interface PlanView extends Wording {
   readonly isLarge: boolean;
 }
 
-/** What is gone carries nothing that was applied; where nothing is written, no request tells that it would be made. */
+/**
+ * Clears the applied revision of deleted objects, so that they show as "create" even in a mode that
+ * plans no write.
+ */
 function withoutGone(stack: StackStatus): StackStatus {
   const gone = new Set(stack.drift.filter((each) => each.class === "missing").map(({ id }) => id));
   if (gone.size === 0) return stack;
@@ -96,7 +99,10 @@ function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): rea
   ];
 }
 
-/** A preview that the cluster or the repository refused says nothing of objects, nor of a commit. */
+/**
+ * False if an API or Git error prevented planning, so that there are no objects and no commit to
+ * show.
+ */
 function hasLooked({ refusals, revision }: StackStatus): boolean {
   return revision !== "" || !refusals.some(({ id }) => id === "");
 }
@@ -128,7 +134,7 @@ const TONES: Readonly<Record<Verb, Tone>> = {
   skip: "faint",
 };
 
-/** Why the next sync does not do it. */
+/** The condition to add to the headline if the next sync would not execute the plan. */
 function conditionOf(stack: StackStatus): string {
   if (stack.suspended !== undefined) return ", if it were not suspended";
   const isObserved = stack.objects.length > 0 && stack.objects.every(isOnlyObserved);
@@ -139,7 +145,10 @@ function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
   return mode === "observe" && modeFrom === "stack";
 }
 
-/** Under `observe` a sync only tells what it would do; but for what a person asks for on the object. */
+/**
+ * In observe mode a sync writes nothing, except what the user requests with an annotation on the
+ * object.
+ */
 function isUnwritten(object: ObjectStatus): boolean {
   return object.mode === "observe" && object.writes === undefined && verbOf(object) !== "skip";
 }
@@ -157,13 +166,13 @@ function verbOf(object: ObjectStatus): Verb | undefined {
   return action === "prune" ? "delete" : action;
 }
 
-/** What a source's change would come to under another mode is told, too. */
+/** A restart that is due but not allowed by the mode is listed too. */
 function verbOfKept({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
   return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
 }
 
-/** Nothing is to be reverted; that the request was heard is a write all the same. */
+/** Even with nothing to revert, removing the request's annotation is a write. */
 function isAsked({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "RevertRequested");
 }
@@ -215,7 +224,7 @@ function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
   ]);
 }
 
-/** That no pod restarts is worth saying only for a take-over. */
+/** "No pod restarts" is mentioned only for a take-over. */
 function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): string {
   if (restartsPods === true) return action === "restart" ? "" : "; its pods would be replaced";
   return restartsPods === false && takesOver.length > 0 ? "; no pod restarts" : "";

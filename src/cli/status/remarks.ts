@@ -21,21 +21,21 @@ import {
 } from "./descriptions.ts";
 import { findingLine } from "./summary.ts";
 
-/** Differences that are told: what is there, then what was reverted last. */
+/** The most drifts in the text output. Current ones come first, then the latest reverted ones. */
 const DRIFTS_MAX = 10;
 
-/** Fights that are told: contested ones, then the newest of the past. */
+/** The most fights in the text output. Contested ones come first, then the latest past ones. */
 const FIGHTS_MAX = 10;
 
-/** Declined offers that are told. */
+/** The most declined proposals in the text output. */
 const DECLINED_MAX = 10;
 
-/** Restarts that are told, the newest. */
+/** The most restarts in the text output, newest first. */
 const RESTARTS_MAX = 5;
 
 type Tense = "done" | "planned";
 
-/** Drift, fights, the pull request, orphans and lints, one line each. */
+/** Drift, fights, restarts, the pull request, promotion, orphans and warnings, one line each. */
 export function listRemarks(
   stack: StackStatus,
   view: { readonly nowMs: number; readonly tense: Tense },
@@ -78,7 +78,7 @@ function listDeclined(declined: readonly DeclinedStatus[], name: Naming): readon
   );
 }
 
-/** One orphan stands beside its text, several below it. */
+/** A single orphan is named on the line of its explanation. Several are listed below it. */
 function listGroup([text, ids]: OrphanGroup, name: Naming): readonly Line[] {
   const [first, ...more] = ids;
   if (more.length === 0) return [findingLine("orphan", `${name(first)}: ${text}`, "wait")];
@@ -91,7 +91,7 @@ function describeFight(fight: FightStatus, { name, nowMs }: Wording): string {
   return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextText(fight, nowMs)}`;
 }
 
-/** When it is taken back again, where that is put off. */
+/** The time of the next revert, if it is deferred. */
 function nextText({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
   const nextMs = Date.parse(nextRevertAt);
   if (Number.isNaN(nextMs)) return "";

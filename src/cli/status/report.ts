@@ -18,7 +18,10 @@ import { ageText, listDetails, type Wording } from "./descriptions.ts";
 import { listRemarks } from "./remarks.ts";
 import { findingLine, listFaults, summarizeStack, tellOnce } from "./summary.ts";
 
-/** The state of each stack for people: a sentence, what is wrong, the objects by tier, drift, orphans and lints. */
+/**
+ * Renders each stack's status as text: a summary, errors, the objects by tier, drift, orphans and
+ * warnings.
+ */
 export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: View): string {
   const sections = stacks
     .map(tellOnce)
@@ -32,14 +35,14 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
   return paintSections(sections, palette);
 }
 
-/** What ends the sentence of a status that nobody keeps up to date: `, as of 3h ago`. */
+/** The suffix for a status that no agent keeps current, such as `, as of 3h ago`. */
 export function watchAge({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
   if (watch === undefined || watch.state === "watched") return "";
   const age = ageText(watch.asOf, nowMs);
   return age === "" ? "" : `, as of ${age} ago`;
 }
 
-/** That nobody keeps a status up to date. */
+/** Warns if no agent keeps the status current, or if that is unknown. */
 function listWatch({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
   switch (watch?.state) {
     case undefined:
@@ -58,7 +61,7 @@ function listWatch({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
   }
 }
 
-/** Objects at rest that are listed one by one; with more of them in the stack, each tier only counts them. */
+/** The most settled objects that are listed one by one. Above it, each tier only counts them. */
 const SETTLED_MAX = 20;
 /** Columns up to which names are padded. */
 const NAME_COLUMNS_MAX = 60;
@@ -97,7 +100,7 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   });
 }
 
-/** At rest and with nothing to say. */
+/** Whether an object is settled, and has no condition or cause to show. */
 function isQuiet(object: ObjectStatus): boolean {
   return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
 }

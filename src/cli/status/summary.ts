@@ -5,12 +5,15 @@ import { describeState } from "../../core/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 
-/** The state of a stack in one sentence: the worst first. */
+/** The state of a stack in one sentence, starting with the worst. */
 export function summarizeStack(stack: StackStatus): Line {
   return [{ text: stack.name, tone: "strong" }, ": ", describeState(stack)];
 }
 
-/** The status without what `listFaults` says of an object already: beside the object only the code of its refusal is left. */
+/**
+ * Shortens each object's cause to its error code if the stack's error list already has the full
+ * message.
+ */
 export function tellOnce(stack: StackStatus): StackStatus {
   const told = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
   if (told.size === 0) return stack;
@@ -22,7 +25,7 @@ export function tellOnce(stack: StackStatus): StackStatus {
   return { ...stack, objects: stack.objects.map(shorten) };
 }
 
-/** What is wrong with the stack and what was refused, one line each. */
+/** The stack's API errors, validation errors and dependency cycles, one line each. */
 export function listFaults(stack: StackStatus): readonly Line[] {
   const name = nameObjects(stack);
   return [
@@ -42,7 +45,7 @@ function cycleText(ids: readonly string[], name: Naming): string {
   return [...ids, ...ids.slice(0, 1)].map(name).join(" → ");
 }
 
-/** A labelled line below the sentence about a stack. */
+/** A labelled line below a stack's summary. */
 export function findingLine(label: string, text: string, tone: Tone): Line {
   return ["  ", { text: label, tone }, `: ${text}`];
 }

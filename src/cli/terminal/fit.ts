@@ -1,6 +1,6 @@
 import { type Line, printable, type Span } from "./line.ts";
 
-/** The line in at most that many columns, ending in `…` where it was cut. */
+/** Cuts a line to at most `columns`, and ends it with `…` if it was cut. */
 export function fitLine(line: Line, columns: number): Line {
   const texts = line.map((span) => printable(textOf(span)));
   if (texts.reduce((sum, text) => sum + textWidth(text), 0) <= columns) return line;
@@ -29,7 +29,7 @@ function startOf(text: string, columns: number): string {
   return start;
 }
 
-/** The words of a text in lines of at most so many columns; a longer word gets a line of its own. */
+/** Wraps text at spaces. A word that is longer than `columns` gets its own line. */
 export function wrapText(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   for (const word of text.split(" ")) {

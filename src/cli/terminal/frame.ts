@@ -2,20 +2,19 @@ import { stripVTControlCharacters } from "node:util";
 import { haveSameItems } from "../../core/base/memoize.ts";
 import { textWidth } from "./fit.ts";
 
-/** A terminal as the frame needs it. */
 interface Terminal {
   write(text: string): void;
-  /** Its columns now; they change when the window does. */
+  /** The current width, which changes with the window. */
   columns(): number;
 }
 
 /** Lines at the end of a terminal's output that are redrawn in place. */
 interface TerminalFrame {
-  /** Shows these lines instead of the former ones. Writes nothing when they are the same. */
+  /** Replaces the frame's lines. Writes nothing if they are unchanged. */
   readonly draw: (lines: readonly string[]) => void;
   /** Writes whole lines (such as those of a log) above the frame. */
   readonly print: (text: string) => void;
-  /** Leaves the last lines standing; what is drawn afterwards is a new frame below. */
+  /** Leaves the last lines on screen. The next `draw` starts a new frame below them. */
   readonly end: () => void;
 }
 
@@ -23,8 +22,8 @@ const CLEAR_REST_OF_LINE = "\u001B[K";
 const CLEAR_BELOW = "\u001B[J";
 
 /**
- * A frame on a terminal. Each change is one write that overwrites line by line and clears only what is left over, so
- * that nothing flickers; the cursor stays visible, so that a killed process leaves a usable terminal.
+ * Each redraw is a single write that overwrites line by line and clears only the remainder, which
+ * avoids flicker. The cursor stays visible, so that a killed process leaves a usable terminal.
  *
  * @see https://www.ecma-international.org/publications-and-standards/standards/ecma-48/
  */
@@ -56,7 +55,7 @@ function linesText(lines: readonly string[]): string {
   return lines.map((line) => `${line}${CLEAR_REST_OF_LINE}\n`).join("");
 }
 
-/** Lines that were drawn before a window became narrower take more than one row each now. */
+/** Counts screen rows. Lines that were drawn before the window became narrower now wrap. */
 function rowsOf(lines: readonly string[], columns: number): number {
   return lines.reduce((sum, line) => {
     const width = textWidth(stripVTControlCharacters(line));

@@ -4,8 +4,8 @@ import type { Palette, Tone } from "./palette.ts";
 export type Span = string | { readonly text: string; readonly tone: Tone };
 
 /**
- * One line for people, without its end. The text in it may be anybody's: it becomes harmless in `paintLine`, the only
- * way from a line to the screen.
+ * One line of output, without its newline. The text may be untrusted: `paintLine` escapes it, and
+ * is the only way to print a line.
  */
 export type Line = readonly Span[];
 
@@ -23,7 +23,7 @@ export function paintLine(line: Line, palette: Palette): string {
     .trimEnd();
 }
 
-/** Lines as a text; each line with its end. */
+/** Renders lines, each followed by a newline. */
 export function paintLines(lines: readonly Line[], palette: Palette): string {
   return lines.map((line) => `${paintLine(line, palette)}\n`).join("");
 }
@@ -34,8 +34,8 @@ export function paintSections(sections: readonly (readonly Line[])[], palette: P
 }
 
 /**
- * Text that can neither move a cursor, colour a terminal, turn the reading direction nor hide something, on one line:
- * line breaks and tabs become a space, every other character of that sort is written out.
+ * Escapes text for a terminal. Line breaks and tabs become a space. Control, bidirectional and
+ * invisible characters are written as escape sequences.
  */
 export function printable(text: string): string {
   return visibleText(text.replaceAll(/[\t\n\v\f\r\u0085\u2028\u2029]+/g, " "));

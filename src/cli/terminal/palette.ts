@@ -1,7 +1,7 @@
-/** How a piece of text is meant; a palette makes a colour of it. */
+/** The meaning of a piece of text, which a palette maps to a colour. */
 export type Tone = "good" | "bad" | "wait" | "faint" | "strong";
 
-/** The escape codes before a text of each tone; empty: none, and none after it. */
+/** The escape code that starts each tone. An empty string means no styling. */
 export type Palette = Readonly<Record<Tone, string>>;
 
 export const PLAIN: Palette = { good: "", bad: "", wait: "", faint: "", strong: "" };
@@ -14,10 +14,10 @@ const COLOURS: Palette = {
   strong: "\u001B[1m",
 };
 
-/** What the environment says of the stream that is written to. */
+/** What decides whether a stream gets colours. */
 interface Surroundings {
   readonly isTerminal: boolean;
-  /** The variable `NO_COLOR`: any value but the empty one asks for no colour. */
+  /** The variable `NO_COLOR`. Any non-empty value turns colour off. */
   readonly noColor: string | undefined;
   /** The variable `TERM`. */
   readonly term: string | undefined;
@@ -28,7 +28,7 @@ export function choosePalette({ isTerminal, noColor, term }: Surroundings): Pale
   return isTerminal && (noColor ?? "") === "" && term !== "dumb" ? COLOURS : PLAIN;
 }
 
-/** How something is shown: ages are relative to `nowMs` (epoch milliseconds). */
+/** Display options. Ages are relative to `nowMs`, in epoch milliseconds. */
 export interface View {
   readonly nowMs: number;
   readonly palette: Palette;

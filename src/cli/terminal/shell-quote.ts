@@ -1,4 +1,4 @@
-/** A word as a POSIX shell reads it: quoted when it would be read otherwise. */
+/** Quotes a word for a POSIX shell, unless it is safe without quotes. */
 export function shellText(word: string): string {
   return /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

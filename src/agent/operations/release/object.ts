@@ -15,13 +15,14 @@ interface LetGoOptions {
   /** Our field manager, and its earlier names. */
   readonly managers: readonly string[];
   readonly isDryRun: boolean;
-  /** Whether the object may be let go as it is seen now. */
+  /** Whether the object, as just read, belongs to the stack that is being released. */
   readonly isOurs: (live: JsonObject) => boolean;
 }
 
 /**
- * Lets one object go by one guarded patch: values stay, our entry and our marks leave it. One that is gone, or nothing of ours,
- * is fine as it is. Never throws `ClusterError`.
+ * Releases one object with a guarded patch that removes Lockstep's managedFields entry, labels and
+ * annotations, and keeps all other values. An absent or unmanaged object is not an error. Never
+ * throws `ClusterError`.
  */
 export async function letGo(ref: ObjectRef, options: LetGoOptions): Promise<ReleasedObject> {
   const id = objectKey(ref.id);
@@ -46,7 +47,7 @@ async function letGoOnce(ref: ObjectRef, options: LetGoOptions): Promise<Outcome
   if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
   const after = await cluster.patchOwnership({ ref, patch });
-  // What was stored is not always what was sent: a webhook may write in the same request.
+  // A mutating webhook may have changed the object in the same request, so check what was stored.
   const isGone = planLetGo({ live: after, managers, time }).length === 0;
   return isGone ? RELEASED : PUT_BACK;
 }
@@ -59,13 +60,16 @@ const PUT_BACK: Outcome = {
     "its Lockstep labels were restored during the update, probably by a mutating admission webhook; disable the webhook, then retry",
 };
 
-/** By its labels, which is what decides about others. */
+/** Names the object's current owner from its labels. */
 function ownerOf(live: JsonObject): string {
   const owner = labelOf(live, CONTROL_KEYS.stack) ?? labelOf(live, CONTROL_KEYS.partOf) ?? "";
   return `it is now managed by ${owner}`;
 }
 
-/** A label that somebody else took off meanwhile does not fit the patch, and the server says that before it compares. */
+/**
+ * If another client has removed a label, the server rejects the patch as invalid before it compares
+ * resource versions. So both errors indicate a race.
+ */
 function mayBeOver(error: unknown): boolean {
   return error instanceof ClusterError && (error.code === "conflict" || error.code === "invalid");
 }
@@ -76,7 +80,7 @@ export function refusedRelease(id: string, error: unknown): ReleasedObject {
   return { id, outcome: "refused", message: explainRefusedRelease(error) };
 }
 
-/** Why something was not let go, and what a person can do. */
+/** The error's message, followed by advice for the user. */
 function explainRefusedRelease({ code, message, retry }: ClusterError): string {
   const help = HELP.get(code) ?? (retry === "after-wait" ? "try again later" : undefined);
   return help === undefined ? message : `${message}; ${help}`;

@@ -9,18 +9,21 @@ import { listMembers } from "../../cache/member-kinds.ts";
 import { letGo, refusedRelease } from "./object.ts";
 import { forgetStack, type LeavingStack, readParents } from "./state.ts";
 
-/** What became of a stack that was let go. */
+/** The result of releasing a stack. */
 export interface LeftStack {
   readonly objects: readonly ReleasedObject[];
-  /** Nobody knows whether it holds more: a kind could not be listed, or a parent not be read. */
+  /**
+   * Whether there may be more members, because a kind could not be listed or a state ConfigMap
+   * could not be read.
+   */
   readonly isUnknown: boolean;
 }
 
 /**
- * Lets every member of a stack go, and then deletes what the stack remembers: its parents and its Lease. While a kind cannot be
- * listed they stay: the parent says where members may be.
+ * Releases every member of a stack, and then deletes its state and Leases. After any failure the
+ * state stays, because it records where members may be.
  *
- * @throws {ClusterError} when the parent cannot be read, or is another tool's.
+ * @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool.
  */
 export async function letGoOfStack(
   stack: LeavingStack,
@@ -42,7 +45,10 @@ export async function letGoOfStack(
   return { objects: [...results, ...(await forgetStack(stack))], isUnknown };
 }
 
-/** What is let go of a stack: what carries its labels, or what our entry owns although somebody took the labels off. */
+/**
+ * The options that limit a release to this stack's objects, including those whose labels were
+ * removed.
+ */
 export function ownersOf(
   stack: LeavingStack,
 ): Pick<Parameters<typeof letGo>[1], "managers" | "isOurs"> {
@@ -77,7 +83,10 @@ async function findMembers(stack: LeavingStack): Promise<Members> {
   return { refs, unlisted };
 }
 
-/** What the parents name; without one every kind is asked for members. */
+/**
+ * The kinds in the inventory. If there is none, or it has a wildcard, every kind is searched for
+ * members.
+ */
 async function findKinds(
   stack: LeavingStack,
   parents: readonly JsonObject[],

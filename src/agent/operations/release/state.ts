@@ -16,13 +16,13 @@ import type { StackPorts } from "../../runtime/setup.ts";
 import { inputsSecretId, isInputsSecret } from "../../source/input-history.ts";
 import { refusedRelease } from "./object.ts";
 
-/** A stack of which something is let go; it need not be in the configuration any more. */
+/** A stack that is released in whole or in part. It may already have left the configuration. */
 export interface LeavingStack {
   readonly name: string;
   readonly applySetId: string;
   readonly earlierSets: ReadonlySet<string>;
   readonly parent: ObjectId;
-  /** The names that it had before; what it remembered under them may be there still. */
+  /** The stack's earlier names, whose state may still exist. */
   readonly earlierNames: readonly string[];
   readonly manager: string;
   readonly renamedFrom: readonly string[];
@@ -32,13 +32,16 @@ export interface LeavingStack {
 }
 
 interface SeenParents {
-  /** That of the present name first. */
+  /** The one for the current name comes first. */
   readonly parents: readonly JsonObject[];
-  /** Those of earlier names that may not be read. */
+  /** Failed reads of the state ConfigMaps of earlier names. */
   readonly unseen: readonly ReleasedObject[];
 }
 
-/** The parents that a stack has under its present and its earlier names. @throws {ClusterError} as `readOwnParent` does. */
+/**
+ * Reads the state ConfigMaps of the stack's current and earlier names. @throws {ClusterError} like
+ * `readOwnState`.
+ */
 export async function readParents(stack: LeavingStack): Promise<SeenParents> {
   const own = await readOwnParent(stack);
   const parents: JsonObject[] = own === undefined ? [] : [own];
@@ -54,12 +57,11 @@ export async function readParents(stack: LeavingStack): Promise<SeenParents> {
   return { parents, unseen };
 }
 
-/** Where what it remembered under earlier names is, if it is there. */
 function earlierParents({ earlierNames, parent }: LeavingStack): readonly ObjectId[] {
   return earlierNames.map((name) => parentId(name, parent.namespace));
 }
 
-/** @throws {ClusterError} when the parent cannot be read, or is another tool's. */
+/** @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool. */
 export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, stack.parent);
   if (live !== undefined && isForeignParent(live, stack.applySetId)) {
@@ -69,7 +71,10 @@ export async function readOwnParent(stack: LeavingStack): Promise<JsonObject | u
   return live;
 }
 
-/** Another object of such a name is not ours. @throws {ClusterError} when it cannot be read. */
+/**
+ * Ignores a ConfigMap of that name that is not this stack's. @throws {ClusterError} if it cannot be
+ * read.
+ */
 async function readEarlierParent(
   stack: LeavingStack,
   id: ObjectId,
@@ -85,17 +90,17 @@ async function readConfigMap(
   return liveOrThrow(await ports.ownCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
 }
 
-/** What the holder of the stack last wrote, as text; empty when there is none. @throws {ClusterError} */
+/** The stored status as JSON, or an empty string if there is none. @throws {ClusterError} */
 export async function readParentStatus(stack: LeavingStack): Promise<string> {
   const live = await readOwnParent(stack);
   return live === undefined ? "" : readParent(live).status;
 }
 
 /**
- * Deletes what a stack without members leaves in the agent's namespace: its parents, and then its Leases, those that a running
- * agent holds apart.
+ * Deletes a released stack's inputs Secrets, state ConfigMaps and Leases. A Lease that a running
+ * agent holds stays.
  *
- * @returns what the cluster refused.
+ * @returns the deletes that failed.
  */
 export async function forgetStack(stack: LeavingStack): Promise<readonly ReleasedObject[]> {
   const refused: ReleasedObject[] = [];
@@ -114,7 +119,10 @@ interface Removal {
   readonly remove: () => Promise<void>;
 }
 
-/** In this order: what is left when it is broken off says that something is left. */
+/**
+ * The current state ConfigMap is deleted after the other state, so that an interrupted release can
+ * be found and repeated.
+ */
 function removals(stack: LeavingStack): readonly Removal[] {
   const { parent, ports } = stack;
   const earlier = earlierParents(stack);
@@ -133,7 +141,7 @@ function removals(stack: LeavingStack): readonly Removal[] {
 
 type Reader = (stack: LeavingStack, id: ObjectId) => Promise<JsonObject | undefined>;
 
-/** A stack of plain manifests has none, and needs no permission to read it. */
+/** A stack of plain manifests has no inputs Secret, so a forbidden read is not an error. */
 async function readInputsSecret(
   { ports }: LeavingStack,
   id: ObjectId,
@@ -144,7 +152,7 @@ async function readInputsSecret(
     : undefined;
 }
 
-/** Exactly the version that was read, which is ours. @throws {ClusterError} */
+/** Deletes exactly the version that was read and found to be ours. @throws {ClusterError} */
 async function deleteParent(stack: LeavingStack, id: ObjectId, read: Reader): Promise<void> {
   await retryConflicts(async () => {
     const live = await read(stack, id);

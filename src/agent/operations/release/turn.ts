@@ -17,9 +17,10 @@ interface TurnOptions {
 }
 
 /**
- * Runs a release once no agent would manage the objects again: under the Lease, or when its holder ignores them.
+ * Runs a release when no agent can take the objects back: while this process holds the Lease, or
+ * once its holder ignores them.
  *
- * @param work Must call `check` before each write.
+ * @param work Must call its argument before each write.
  * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
  */
 export async function withTurn<Result>(

@@ -2,12 +2,12 @@ import { runStack } from "../../../agent/reconcile/loop.ts";
 import type { StackStatus } from "../../../core/documents/status-document.ts";
 import type { OpenedStack, Outside } from "../../context/outside.ts";
 
-/** The agent that the demo plays with: the real one, started when its time has come. */
+/** The real agent, which the demo starts during the first act. */
 export interface DemoAgent {
   start(): void;
-  /** Rejects with what ended the agent before it was to end; never resolves. */
+  /** Rejects with the error if the agent fails. It never resolves. */
   failed(): Promise<never>;
-  /** Ends it, if it was started. */
+  /** Stops the agent, if it was started. */
   stop(): Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export function openDemoAgent(
     },
     failed: async () =>
       new Promise((_resolve, reject) => {
-        // It may have ended between two acts.
+        // The agent may have failed between two acts.
         if (failure.signal.aborted) reject(failure.signal.reason);
         failure.signal.addEventListener("abort", () => reject(failure.signal.reason));
       }),
@@ -47,14 +47,14 @@ export function openDemoAgent(
 
 type Follower = (status: StackStatus) => void;
 
-/** The statuses of a running stack, as they come. */
+/** A stream of a running stack's statuses. */
 export interface StatusFeed {
   take(status: StackStatus): void;
-  /** The last one. */
+  /** The latest status. */
   current(): StackStatus | undefined;
   /** @returns the stop function. */
   follow(follower: Follower): () => void;
-  /** The first status of which this is true, the present one included. */
+  /** Resolves with the first status that matches, starting with the current one. */
   until(isIt: (status: StackStatus) => boolean): Promise<StackStatus>;
 }
 

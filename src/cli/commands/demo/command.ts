@@ -16,7 +16,7 @@ import { playInstall, playUpgrade } from "./rollout-scenes.ts";
 /** One part of the demo. */
 interface Act {
   readonly title: string;
-  /** @returns what went otherwise than it should, in a sentence. */
+  /** @returns a message if the act failed. */
   readonly play: (playing: Playing) => Promise<string | undefined>;
 }
 
@@ -35,18 +35,18 @@ const CLOSING = [
   "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
 ];
 
-/** An act that takes longer does not come to its end any more, in milliseconds. */
+/** The time-out of one act. */
 const ACT_MS_MAX = 120_000;
 const POD_START_MS = 500;
 const POD_START_FAST_MS = 60;
 const COLUMNS_MAX = 100;
-/** Lines of the agent's log that are kept in case of trouble. */
+/** The number of log lines that are kept to print after a failure. */
 const LOG_LINES_MAX = 100;
 
 /**
- * Plays the demo to its end, on a cluster and a repository of its own: nothing of the user's is read or written.
+ * Runs the demo on its own cluster and repository. It neither reads nor writes the user's.
  *
- * @returns 0; 1 when an act does not come to its end, or when it is stopped.
+ * @returns 0, or 1 if an act fails or the demo is stopped.
  */
 export async function runDemo(
   { isFast }: { readonly isFast: boolean },
@@ -131,7 +131,7 @@ async function whenAborted(signal: AbortSignal): Promise<string> {
   return STOPPED;
 }
 
-/** Waits; for ever once the signal came. */
+/** Returns a pause function that never resolves once the signal has aborted. */
 function pauseUntil(signal: AbortSignal, clock: ClockPort): (delayMs: number) => Promise<void> {
   return async (delayMs) =>
     new Promise((resolve) => {
@@ -146,9 +146,10 @@ function columnsOf({ stderr }: Outside): number {
 }
 
 /**
- * What the demo runs with: the embedded cluster and the example's repository, both in a folder of their own.
+ * The demo's configuration, with the embedded cluster and the example repository in one temporary
+ * folder.
  *
- * @param podStartMs From the start of a pod to its being ready.
+ * @param podStartMs How long a pod takes to become ready.
  */
 export function demoConfig({
   folder,
@@ -164,14 +165,14 @@ export function demoConfig({
       {
         name: "example",
         source: { url: `${folder}/repository` },
-        // News of the demo is to be in the report before the next act.
+        // Drift must reach the report before the next act.
         reports: { every: "1s" },
-        // Nobody waits a minute for the first slow revert.
+        // Shortens the first backoff, which is normally a minute.
         fights: { window: "20s" },
       },
     ],
   };
-  // JSON is YAML, and needs no care for what a path may hold.
+  // JSON is valid YAML, and escapes any characters in the path.
   const parsed = parseConfig(JSON.stringify(written), "the demo's configuration");
   invariant(parsed.ok, "the demo's configuration is invalid");
   const { config } = parsed.value;

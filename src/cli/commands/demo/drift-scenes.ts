@@ -31,7 +31,7 @@ const PATCH: JsonObject = {
   },
 };
 
-/** Act 3: somebody edits the cluster by hand. */
+/** Act 3: a manual edit of a live object is reverted. */
 export async function playForeignEdit(playing: Playing): Promise<undefined> {
   const { narrator, feed } = playing;
   await narrator.say(BEFORE_EDIT);
@@ -56,7 +56,7 @@ export async function playForeignEdit(playing: Playing): Promise<undefined> {
 
 const SCALER = "night-scaler";
 const WRITES = 6;
-/** Between two writes: as fast as a controller that sees its own change undone. */
+/** The pause between two writes, about as fast as a controller reacts to a revert. */
 const BETWEEN_MS = 400;
 
 const BEFORE_FIGHT = [
@@ -67,7 +67,7 @@ const AFTER_FIGHT = [
   "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
 ];
 
-/** Act 4: a controller writes the same field again and again; the last write is beyond the budget. */
+/** Act 4: another controller keeps writing the same field, until it exceeds the fight budget. */
 export async function playFight(playing: Playing): Promise<undefined> {
   const { narrator, feed, pause } = playing;
   await narrator.say(BEFORE_FIGHT);
@@ -95,13 +95,13 @@ export async function playFight(playing: Playing): Promise<undefined> {
   return undefined;
 }
 
-/** Between two looks whether a write is undone, in milliseconds: the figure that is told is too high by that at most. */
+/** How often to check for the revert. The printed time is too high by at most this much. */
 const LOOK_MS = 5;
 
 /**
- * Writes to the Deployment `web` as somebody else, and waits until its spec is what it was before.
+ * Patches the Deployment `web` as another field manager, and waits until its spec is reverted.
  *
- * @returns how long that took from the cluster's answer to the write, in milliseconds.
+ * @returns the milliseconds from the response to the revert.
  */
 async function writeAndWait(
   playing: Playing,
@@ -117,7 +117,7 @@ async function writeAndWait(
   return now() - writtenAtMs;
 }
 
-/** The object of the example that the demo's strangers write to, as URLs name it. */
+/** The object that the demo edits, as the parts of its API path. */
 const WEB_TARGET = {
   group: "apps",
   version: "v1",
@@ -131,22 +131,22 @@ const WEB: ObjectRef = {
   apiVersion: "apps/v1",
 };
 
-/** Its spec as the cluster has it now; `undefined` when it is not there. */
+/** Returns `undefined` if the Deployment does not exist. */
 async function readWebSpec({ stack }: Playing): Promise<JsonObject | undefined> {
   const seen = await stack.setup.ports.cluster.read(WEB);
   return seen.kind === "present" ? objectAt(seen.object, "spec") : undefined;
 }
 
-/** Between two looks at the ledger, in milliseconds. */
+/** How often to read the report branch. */
 const REPORT_LOOK_MS = 50;
 
-/** The report for people at the tip of the ledger, with the command that shows it. */
+/** The Markdown report at the tip of the report branch, and the command that prints it. */
 interface ShownReport {
   readonly command: string;
   readonly text: string;
 }
 
-/** Waits until the report names a field manager; the deadline of the act ends it. */
+/** Waits until the report names a field manager. Only the act's time-out limits the wait. */
 async function readReport(playing: Playing, manager: string): Promise<ShownReport> {
   const { config, clusterName, ports } = playing.stack.setup;
   const { branch, path } = config.reports;
@@ -158,13 +158,13 @@ async function readReport(playing: Playing, manager: string): Promise<ShownRepor
   }
 }
 
-/** What comes before the picture of the order, which only a forge can draw. */
+/** The report up to its Mermaid diagram, which a terminal cannot draw. */
 export function excerptReport(markdown: string): string {
   const [text = ""] = markdown.split("\n## Order\n");
   return text.trimEnd();
 }
 
-/** The rows of a report's tables that name somebody, without the rest. */
+/** The rows of the report's tables that name a field manager. */
 export function rowsNaming(manager: string, markdown: string): readonly string[] {
   return markdown.split("\n").filter((line) => line.startsWith("|") && line.includes(manager));
 }

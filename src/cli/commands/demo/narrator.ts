@@ -3,21 +3,21 @@ import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
 import type { News } from "./news.ts";
 
-/** Who tells the demo. */
+/** Prints the demo's text. */
 export interface Narrator {
-  /** The head of an act. */
+  /** Prints the heading of an act. */
   title(text: string): void;
-  /** Paragraphs, and the time that it takes to read them. */
+  /** Prints paragraphs, and pauses long enough to read them. */
   say(paragraphs: readonly string[]): Promise<void>;
-  /** Lines as they are, set in. */
+  /** Prints lines indented and without wrapping. */
   show(lines: readonly Line[]): void;
-  /** A command as somebody types it. */
+  /** Prints a shell command after a prompt. */
   command(text: string): void;
-  /** Text of others, word for word but for the ends of long lines. */
+  /** Prints quoted text, and wraps its long lines. */
   quote(text: string): void;
-  /** From here the times of news count. */
+  /** Restarts the clock for the times of events. */
   mark(): void;
-  /** What happens now, with its time. */
+  /** Prints events, each with the time since `mark`. */
   news(news: readonly News[]): void;
 }
 
@@ -29,7 +29,7 @@ interface Stage {
   readonly pause: (delayMs: number) => Promise<void>;
 }
 
-/** Somebody who reads slowly and looks up at the same time. */
+/** The reading time for each word, which suits a slow reader. */
 const WORD_MS = 130;
 const LABEL_COLUMNS = 7;
 const TIME_COLUMNS = 7;

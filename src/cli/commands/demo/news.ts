@@ -7,7 +7,7 @@ import { groupByTier, type Naming, nameObjects } from "../../../core/messages/ob
 import { driftState, findNew } from "../../status/descriptions.ts";
 import type { Tone } from "../../terminal/palette.ts";
 
-/** One thing that happened: a word for it, and what. */
+/** One line of the demo's event log. */
 export interface News {
   readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
   readonly text: string;
@@ -22,8 +22,8 @@ interface NewsStep {
 }
 
 /**
- * What happened from one status to the next, for somebody who sees it for the first time: causes before effects, objects
- * that moved together in one line, and each wait once, when it begins.
+ * Describes the changes between two statuses for a newcomer: causes before effects, objects that
+ * changed together on one line, and each wait once, when it begins.
  */
 export function tellNews(previous: StackStatus | undefined, next: StackStatus): readonly News[] {
   const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
@@ -69,7 +69,7 @@ function tellApplied({ before, next, name }: NewsStep): readonly News[] {
   });
 }
 
-/** With both versions when they differ. */
+/** Adds the old and the new version to the name, if they differ. */
 function moved(name: string, { version }: ObjectStatus, before: ObjectStatus | undefined): string {
   const from = before?.version.running.join(" and ") ?? "";
   const to = version.declared ?? "";

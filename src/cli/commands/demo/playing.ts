@@ -5,7 +5,7 @@ import type { DemoAgent, StatusFeed } from "./agent.ts";
 import type { Narrator } from "./narrator.ts";
 import { tellNews } from "./news.ts";
 
-/** What the acts of the demo play with. */
+/** What the acts of the demo use. */
 export interface Playing {
   readonly stage: DemoStage;
   readonly repository: string;
@@ -15,14 +15,17 @@ export interface Playing {
   readonly feed: StatusFeed;
   readonly narrator: Narrator;
   readonly now: () => number;
-  /** Waits. When the demo ends it waits for ever: whatever comes after it is not to happen. */
+  /**
+   * Waits for the delay. After the demo is stopped it never resolves, so that the act does not
+   * continue.
+   */
   readonly pause: (delayMs: number) => Promise<void>;
 }
 
 /**
- * Tells what happens until this is so.
+ * Prints events until a status matches.
  *
- * @param since The status that was told last; what came between is told first.
+ * @param since The last status that was printed. Changes since then are printed first.
  */
 export async function tellUntil(
   { feed, narrator }: Playing,

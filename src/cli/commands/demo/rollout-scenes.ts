@@ -28,7 +28,7 @@ const AFTER_INSTALL = [
   "The two applications rolled out independently, each in the order of its own dependencies.",
 ];
 
-/** Act 1: the agent meets an empty cluster. */
+/** Act 1: the agent installs the example on an empty cluster. */
 export async function playInstall(playing: Playing): Promise<undefined> {
   const { agent, narrator } = playing;
   await narrator.say(BEFORE_INSTALL);
@@ -81,7 +81,10 @@ function edgesOf({ stack }: Playing): GraphDocument["edges"] {
   return stack.source.desired === undefined ? [] : describeGraph(stack.source.desired.graph).edges;
 }
 
-/** What a commit changed, a line each: `shop/db.yaml  image: registry.example/shop-db:1.4.0 → …:1.5.0`. */
+/**
+ * One line for each line that a commit changed, such as `shop/db.yaml  image:
+ * registry.example/shop-db:1.4.0 → 1.5.0`.
+ */
 export function changedLines(files: readonly EditedFile[]): readonly Line[] {
   const width = Math.max(0, ...files.map(({ path }) => path.length));
   return files.flatMap(({ path, before, after }) => {
@@ -100,7 +103,7 @@ export function changedLines(files: readonly EditedFile[]): readonly Line[] {
   });
 }
 
-/** What is new at the end of a line, from its last separator on. */
+/** The changed end of a line, from the last separator before the first difference. */
 function newPart(before: string, now: string): string {
   let same = 0;
   while (same < now.length && now[same] === before[same]) same += 1;
@@ -108,7 +111,10 @@ function newPart(before: string, now: string): string {
   return now.slice(from);
 }
 
-/** The dependents on `lockstep` edges that run a version above the lowest one that their target runs. Never any, is the promise. */
+/**
+ * The dependents on `lockstep` edges that run a higher version than the lowest one of their target.
+ * There must never be any.
+ */
 export function findAhead(
   { objects }: StackStatus,
   edges: GraphDocument["edges"],
@@ -135,7 +141,7 @@ function versionsOf(object: ObjectStatus | undefined): readonly Version[] {
 const SHOP_IMAGE = /(?<=^\s*image: \S+:\d+\.)\d+\.\d+$/gm;
 const ELASTIC_VERSION = /(?<=^\s*version: \d+\.)\d+\.\d+$/gm;
 
-/** The next minor version of everything in a file of the example that has a version. */
+/** Raises each version in a file of the example to the next minor version. */
 export function raiseVersions(path: string, text: string): string {
   if (path.startsWith("shop/")) return text.replaceAll(SHOP_IMAGE, nextMinor);
   if (path.startsWith("elastic/")) return text.replaceAll(ELASTIC_VERSION, nextMinor);

@@ -19,10 +19,10 @@ import { findReleased, type Released } from "./targets.ts";
 type Releasing = CommandOf<"release">;
 
 /**
- * Lets an object or a whole stack go. What the agent would take again at its next look is not let go: Git, or the configuration,
- * has to say first that it leaves it alone.
+ * Releases an object or a whole stack. It refuses if the agent would manage the object again, so
+ * Git or the configuration must first turn it off or remove it.
  *
- * @throws {ClusterError} when the cluster refuses the whole, or a running agent does not let it go in time.
+ * @throws {ClusterError} for an API error, or if a running agent does not stop managing it in time.
  */
 export async function releaseObjects(
   command: Releasing,
@@ -76,7 +76,10 @@ async function release(
   return withTurn(stack, options, run);
 }
 
-/** Whether the agent leaves the object alone, or all of the stack, at that revision or, where Git was not asked, at any. */
+/**
+ * Whether the agent ignores the object, or the whole stack if there is no key. With `wanted`, the
+ * agent must be at that revision.
+ */
 function isLeftBy(
   { objects, revision }: StackStatus,
   key: ObjectKey | undefined,
@@ -87,7 +90,7 @@ function isLeftBy(
   return concerned.every(({ mode }) => mode === "off");
 }
 
-/** What was let go, or would be, for people: one line for each object, then the count. */
+/** Prints one line for each object, and then the count. */
 export function renderRelease(document: ReleaseDocument, palette: Palette): string {
   const { dryRun, objects, stack } = document;
   const released = objects.filter(({ outcome }) => outcome === "released").length;

@@ -29,7 +29,10 @@ import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { OpenedStack, Outside } from "../../context/outside.ts";
 
-/** What a person wants to let go, once nothing stands against it. `revision`: what Git said when it was asked. */
+/**
+ * A target that has passed the checks for a release. `revision` is the commit that it was checked
+ * against.
+ */
 export type Released =
   | { readonly kind: "stack"; readonly stack: LeavingStack; readonly revision: undefined }
   | {
@@ -47,7 +50,10 @@ interface Scene {
   readonly outside: Outside;
 }
 
-/** Finds what is to be let go, and what would take it again at once. @throws {ClusterError} */
+/**
+ * Resolves the argument of `release`, and rejects a target that the agent would manage again.
+ * @throws {ClusterError}
+ */
 export async function findReleased(target: string, scene: Scene): Promise<Parsed<Released>> {
   if (STACK_NAME.test(target)) return findStack(target, scene);
   const id = parseObjectId(target);
@@ -69,7 +75,7 @@ function tracesOf(name: string, scene: Scene): StackTraces {
   return { name, parents, applySets: [applySetId, ...earlierSets], ports };
 }
 
-/** A name as the configuration takes it; an id holds a slash. */
+/** A valid stack name. An object id never matches, because it contains a slash. */
 const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
 async function findStack(name: string, scene: Scene): Promise<Parsed<Released>> {
@@ -160,7 +166,10 @@ async function findObject(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
   }
 }
 
-/** What is gone is fine as it is, where anybody knows of it; else its id is written wrongly. */
+/**
+ * An absent object is not an error if Git or a stored status knows it. Otherwise its id is probably
+ * mistyped.
+ */
 async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>> {
   const { config } = scene.loaded;
   const gone = { outcome: "gone", message: "not found in the cluster" } as const;
@@ -169,7 +178,7 @@ async function findAbsent(id: ObjectId, scene: Scene): Promise<Parsed<Released>>
   const known: ObjectId[] = [];
   for (const [index, each] of checked.entries()) {
     const stack = config.stacks[index];
-    // What nobody can look up is no fault of the id.
+    // If Git cannot be read, the id cannot be shown to be wrong.
     if (stack === undefined || !each.ok) return { ok: true, value };
     const { manifests } = each.value.desired;
     const manifest = manifests.find((one) => isSameObject(one.id, id));
@@ -215,7 +224,10 @@ type LiveOwner =
   | { readonly kind: "nobody" }
   | { readonly kind: "stack" | "other"; readonly name: string };
 
-/** By its labels; one that lost them, by our entry and the stack that is meant. */
+/**
+ * Finds the owner from the object's labels. Without them, it uses Lockstep's managedFields entry
+ * and the selected stack.
+ */
 function findLiveOwner(live: JsonObject, { loaded, opened }: Scene): LiveOwner {
   const { stacks } = loaded.config;
   const { setOf } = opened.stack.setup;
@@ -243,7 +255,7 @@ function findUnlabelledOwner(
   return { kind: "stack", name: named ?? stacks[0]?.name ?? "" };
 }
 
-/** What Git still wants would be taken again at the next look. */
+/** Rejects an object that is still managed in Git, because the next pass would take it back. */
 async function findInGit(
   released: Extract<Released, { readonly kind: "object" }>,
   config: StackConfig,
@@ -267,17 +279,20 @@ function stillInGit({ place }: Manifest, id: ObjectId): Parsed<never> {
   return invalid(where, what, expected);
 }
 
-/** Without the cluster, kinds that nobody knows count as namespaced. */
+/**
+ * A checkout without a cluster treats unknown kinds as namespaced, so the namespace is ignored for
+ * a cluster-scoped object.
+ */
 function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
   const isSamePlace = live.namespace === "" || inGit.namespace === live.namespace;
   return kindKey(inGit) === kindKey(live) && inGit.name === live.name && isSamePlace;
 }
 
 /**
- * Why a name is that of no stack: the configuration does not have it, and nothing in the cluster is of it. `undefined`: there is
- * one, or nobody can tell.
+ * Returns an error if a stack that is not configured has neither state nor members in the cluster.
+ * Returns `undefined` if it has, or if the search is incomplete.
  *
- * @throws {ClusterError} when its parent cannot be read, or is another tool's.
+ * @throws {ClusterError} if its state ConfigMap cannot be read, or belongs to another tool.
  */
 async function findUnknownStack(
   stack: LeavingStack,
@@ -294,7 +309,10 @@ async function findUnknownStack(
   return invalid("arguments", what, expected);
 }
 
-/** Why the id of what is not in the cluster is that of no object: nobody in Git or in the status of a stack has it either. */
+/**
+ * The error for an id that is not in the cluster, Git or any stored status. It suggests a similar
+ * id.
+ */
 function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<never> {
   const key = objectKey(id);
   const beside = known.filter(
@@ -312,7 +330,7 @@ function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<nev
   return invalid("arguments", what, expected);
 }
 
-/** The ids that the agent last told of a stack. @throws {ClusterError} as `readOwnParent` does. */
+/** The object ids in a stack's stored status. @throws {ClusterError} like `readOwnState`. */
 async function listToldIds(stack: LeavingStack): Promise<readonly string[]> {
   const status = readStatus(await readParentStatus(stack));
   return [...(status?.objects ?? []), ...(status?.orphans ?? [])].map(({ id }) => id);

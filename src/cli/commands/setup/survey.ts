@@ -10,7 +10,10 @@ import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { Outside } from "../../context/outside.ts";
 
-/** A configuration for the pod names its service account and its work folder, and a workstation has neither. */
+/**
+ * Adapts a configuration that is written for the pod to a workstation, which has neither its
+ * service account nor its work folder.
+ */
 export async function localConfig(config: AgentConfig, outside: Outside): Promise<AgentConfig> {
   const { connect } = config.cluster;
   if (connect === "embedded" || (connect === "in-cluster" && outside.isInPod)) return config;

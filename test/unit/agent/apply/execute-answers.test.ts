@@ -48,16 +48,20 @@ function written(live: JsonObject): Outcome {
 
 test.each<[string, Setting, string]>([
   ["alone", {}, "written, patch ConfigMap/shop/a"],
-  ["after its step", { outcome: written }, "written, patch ConfigMap/shop/a"],
   [
-    "not after a step that lost a race: it is asked again",
+    "the annotation is removed after the object's step",
+    { outcome: written },
+    "written, patch ConfigMap/shop/a",
+  ],
+  [
+    "the annotation stays after a conflict, so the revert is repeated",
     { outcome: () => ({ kind: "conflict", isHalfDone: false }) },
     "",
   ],
-  ["not once nothing may be written any more", { mayWrite: false }, "skipped"],
+  ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],
   ["a race", { refusal: "conflict" }, "conflict, patch ConfigMap/shop/a"],
   [
-    "denied by admission, which is no race",
+    "an admission denial is an error, not a conflict",
     { refusal: "invalid" },
     "refused, patch ConfigMap/shop/a",
   ],
@@ -66,7 +70,7 @@ test.each<[string, Setting, string]>([
   expect(await answer(setting)).toBe(line);
 });
 
-test("nothing but the annotation goes, and only of that very version", async () => {
+test("removes only the annotation, and only from the version that was read", async () => {
   const cluster = new FakeCluster();
   const live = asking();
   cluster.put(live);

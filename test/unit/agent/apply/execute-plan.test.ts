@@ -47,7 +47,7 @@ function brief(step: WriteStep, outcome: Outcome | undefined): string {
   return `${name} ${outcome.kind}${isTwo ? ` in ${countWrites(step, outcome)}` : ""}`;
 }
 
-/** Refuses the requests of that line. */
+/** A cluster that rejects this request with the error code. */
 function refusing(line: string, code: ConstructorParameters<typeof ClusterError>[0]): FakeCluster {
   const cluster = new FakeCluster();
   cluster.onRequest = (request) => {
@@ -57,7 +57,7 @@ function refusing(line: string, code: ConstructorParameters<typeof ClusterError>
 }
 
 describe("executeSteps, order", () => {
-  test("a step begins when those that it comes after are written, whatever the concurrency", async () => {
+  test("a step starts only after its predecessors are written, at any concurrency", async () => {
     const cluster = new FakeCluster();
     const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
     expect(await execute(steps, { cluster, concurrency: 1 })).toEqual([
@@ -85,7 +85,7 @@ describe("executeSteps, order", () => {
     expect(cluster.requests.at(-1)).toBe("apply ConfigMap/shop/b");
   });
 
-  test("no more requests are under way than allowed", async () => {
+  test("concurrent requests stay within the limit", async () => {
     const cluster = new FakeCluster();
     let running = 0;
     let most = 0;
@@ -104,25 +104,28 @@ describe("executeSteps, order", () => {
     expect(most).toBe(2);
   });
 
-  test("a step after an object that this plan does not write goes at once", async () => {
+  test("a step does not wait for an object that the plan does not write", async () => {
     expect(await execute([create("b", "elsewhere")])).toEqual(["b written"]);
   });
 });
 
-describe("executeSteps, what is refused", () => {
+describe("executeSteps, API errors", () => {
   const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
 
   test.each([
     { code: "forbidden", a: "a refused forbidden" },
     { code: "unreachable", a: "a refused unreachable" },
     { code: "conflict", a: "a conflict" },
-  ] as const)("$code: what comes after it is skipped, the rest goes on", async ({ code, a }) => {
-    const cluster = refusing("apply ConfigMap/shop/a", code);
-    expect(await execute(steps, { cluster })).toEqual([a, "b skipped", "c skipped", "d written"]);
-    expect(cluster.requests).not.toContain("apply ConfigMap/shop/b");
-  });
+  ] as const)(
+    "$code: dependent steps are skipped, and the others continue",
+    async ({ code, a }) => {
+      const cluster = refusing("apply ConfigMap/shop/a", code);
+      expect(await execute(steps, { cluster })).toEqual([a, "b skipped", "c skipped", "d written"]);
+      expect(cluster.requests).not.toContain("apply ConfigMap/shop/b");
+    },
+  );
 
-  test("a defect is not caught", async () => {
+  test("an internal error is not caught", async () => {
     const cluster = new FakeCluster();
     cluster.onRequest = () => {
       throw new TypeError("a bug");
@@ -131,14 +134,14 @@ describe("executeSteps, what is refused", () => {
   });
 });
 
-describe("executeSteps, the right to write", () => {
-  test("none: nothing is begun", async () => {
+describe("executeSteps, mayWrite", () => {
+  test("no step starts while mayWrite is false", async () => {
     const cluster = new FakeCluster();
     const outcomes = await execute([create("a"), create("b")], { cluster, mayWrite: () => false });
     expect([outcomes, cluster.requests]).toEqual([["a skipped", "b skipped"], []]);
   });
 
-  test("lost between two steps: the second is not begun", async () => {
+  test("the second step does not start if mayWrite turns false after the first", async () => {
     const cluster = new FakeCluster();
     const steps = [create("a"), create("b", "a")];
     const outcomes = await execute(steps, { cluster, mayWrite: () => cluster.objects.size === 0 });
@@ -146,11 +149,11 @@ describe("executeSteps, the right to write", () => {
   });
 });
 
-describe("executeSteps, writes on what is there", () => {
+describe("executeSteps, existing objects", () => {
   const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
   const live = appliedAt(a, NEW);
 
-  /** The step that reverts what somebody did to `a`. */
+  /** The step that reverts an edit of `a`. */
   function reverting(edited: typeof live): WriteStep {
     const { plan } = decide(lookOf({ git: [a], live: [edited] }));
     const [step] = plan.objects.flatMap((each) => each.step ?? []);
@@ -158,7 +161,7 @@ describe("executeSteps, writes on what is there", () => {
     return step;
   }
 
-  test("a foreign field goes by a transfer and an apply that carries the version the transfer made", async () => {
+  test("a foreign field is removed by an ownership transfer, then an apply with the transfer's resource version", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
@@ -169,12 +172,12 @@ describe("executeSteps, writes on what is there", () => {
 
   test.each([
     {
-      title: "between the look and the write",
+      title: "between the read and the apply",
       line: "apply ConfigMap/shop/a",
       patch: "data: {x: '9'}",
     },
     {
-      title: "between the look and the transfer",
+      title: "between the read and the transfer",
       line: "patch ConfigMap/shop/a",
       patch: "data: {y: '2'}",
     },
@@ -185,7 +188,7 @@ describe("executeSteps, writes on what is there", () => {
       outcome: "a conflict, half done",
     },
   ])(
-    "somebody writes $title: a conflict, and nothing of theirs is overwritten",
+    "another client writes $title: the step ends in a conflict and overwrites nothing",
     async ({ line, patch, outcome = "a conflict" }) => {
       const cluster = new FakeCluster();
       const edited = editObject(live, "kubectl-edit", yaml(patch));
@@ -200,7 +203,7 @@ describe("executeSteps, writes on what is there", () => {
     },
   );
 
-  test("an apply that is refused after the transfer is half done, too", async () => {
+  test("an apply that fails after the transfer is reported as half done", async () => {
     const cluster = refusing("apply ConfigMap/shop/a", "webhook-failed");
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
@@ -209,14 +212,14 @@ describe("executeSteps, writes on what is there", () => {
     ]);
   });
 
-  test("an object that was deleted meanwhile is not made anew by an apply to the old one", async () => {
+  test("an apply does not recreate an object that was deleted meanwhile", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
     expect(await execute([reverting(edited)], { cluster })).toEqual(["a conflict"]);
     expect(cluster.objects.size).toBe(0);
   });
 
-  test("what is applied is the intent, never what was read", async () => {
+  test("the applied body is the desired object, never the live one", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
     cluster.put(edited);

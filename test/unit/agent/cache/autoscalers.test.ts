@@ -23,9 +23,9 @@ metadata:
 
 interface Scene extends FakeStack {
   readonly autoscalers: Autoscalers;
-  /** Kinds whose being served was asked for. */
+  /** The kinds that were looked up in discovery. */
   readonly asked: readonly string[];
-  /** Selects and follows, as a pass does. */
+  /** Selects and starts the watches, as a pass does. */
   look(...manifests: readonly (typeof WEB)[]): Promise<readonly string[]>;
 }
 
@@ -57,7 +57,7 @@ function openScene(): Scene {
 const HPA_LINE = "autoscaling/v1 HorizontalPodAutoscaler shop";
 
 describe("Autoscalers", () => {
-  test("autoscalers of the workloads' namespaces are followed; what is not served is asked for once", async () => {
+  test("watches autoscalers in the workloads' namespaces, and looks up an unserved kind once", async () => {
     const scene = openScene();
     const boat = manifest("Boat.sea.example/port/b", { spec: "{replicas: 2}" });
     expect(await scene.look(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
@@ -68,13 +68,13 @@ describe("Autoscalers", () => {
     expect(scene.asked).toEqual([HPA, KEDA]);
   });
 
-  test("a stack without replicas asks nothing", async () => {
+  test("a stack without scalable objects looks up no kind", async () => {
     const scene = openScene();
     expect(await scene.look(manifest("ConfigMap/shop/a"))).toEqual([]);
     expect(scene.asked).toEqual([]);
   });
 
-  test("KEDA is asked for again when an autoscaler that it made is seen", async () => {
+  test("looks up KEDA again when an autoscaler that KEDA owns appears", async () => {
     const scene = openScene();
     await scene.look(WEB);
     scene.cluster.notServed.delete(KEDA);
@@ -84,7 +84,7 @@ describe("Autoscalers", () => {
     expect(scene.asked).toEqual([HPA, KEDA, KEDA]);
   });
 
-  test("a list that never came back is told with its reason", async () => {
+  test("reports the namespace of a list that never succeeded", async () => {
     const scene = openScene();
     scene.cluster.unlistable.add(HPA);
     await scene.look(WEB);

@@ -47,7 +47,7 @@ function entries({ sightings, readings, members, sources }: Observed) {
   );
 }
 
-test("a cache that follows events equals a new one, and reports each changed object", async () => {
+test("an incrementally updated cache equals a new one, and reports each changed object", async () => {
   const seen = { pods: 0, members: 0, references: 0 };
   await fc.assert(
     fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {

@@ -8,7 +8,7 @@ import { desiredOf } from "../../../support/plan/look-builder.ts";
 
 const NO_KEYS = { keys: undefined, reason: "" };
 
-/** Workloads that ask for restarts, each with 100 Secrets of its own. */
+/** Workloads that opt in to restarts, each with 100 Secrets of its own. */
 function askers(count: number): ReturnType<typeof desiredOf> {
   return desiredOf(
     Array.from({ length: count }, (_, at) => {
@@ -32,7 +32,7 @@ test.each([
     told: [expect.stringContaining("changes to 100 of them do not restart pods")],
   },
 ])(
-  "of the Secrets that $count workloads ask for $named are followed one by one, and the rest is said once for a revision",
+  "with $count opted-in workloads, $named Secrets are watched by name, and any others cause one warning per revision",
   ({ count, named, told }) => {
     const { stack, warnings } = openFakeStack();
     const desired = askers(count);

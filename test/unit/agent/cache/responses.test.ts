@@ -23,9 +23,9 @@ function objectAt(written: string): JsonObject {
 
 interface Watch {
   readonly kind: FollowingState["kind"];
-  /** How far the watch is. */
+  /** The watch's resource version. */
   readonly at?: string;
-  /** What it shows of `a`. */
+  /** The version of `a` that the watch shows. */
   readonly shows?: string;
 }
 
@@ -36,7 +36,7 @@ interface Row {
   /** A GET did not find it. */
   readonly isAbsent?: boolean;
   readonly watch?: Watch;
-  /** The watch by name, beside that by label. */
+  /** A watch by name, in addition to the one by label. */
   readonly named?: Watch;
   readonly sees: string;
 }
@@ -84,44 +84,44 @@ function brief(sighting: Sighting | undefined): string {
   return `${uidOf(sighting.object)}@${resourceVersionOf(sighting.object)}`;
 }
 
-describe("an observed object, without a write of ours", () => {
+describe("an observed object that we have not written", () => {
   test.each<Row>([
     {
-      title: "what the watch shows",
+      title: "an object in the watch",
       watch: { kind: "synced", at: "9", shows: "u@7" },
       sees: "u@7",
     },
     {
-      title: "a watch that shows nothing says nothing of objects without our label",
+      title: "an empty watch does not rule out an object without our label",
       watch: { kind: "synced", at: "9" },
       sees: "nothing known",
     },
     {
-      title: "what a GET did not find, nor a watch",
+      title: "an object that neither a GET nor a watch found",
       isAbsent: true,
       watch: { kind: "synced", at: "9" },
       sees: "absent",
     },
     {
-      title: "what a watch shows is not absent any more",
+      title: "a watch overrides an earlier GET that found nothing",
       isAbsent: true,
       watch: { kind: "synced", at: "9", shows: "u@7" },
       sees: "u@7",
     },
     {
-      title: "an unreadable list is never absence",
+      title: "a failed list does not prove absence",
       isAbsent: true,
       watch: { kind: "unreadable" },
       sees: "unreadable: forbidden",
     },
     {
-      title: "a list that has not come back is never absence",
+      title: "a pending list does not prove absence",
       isAbsent: true,
       watch: { kind: "syncing" },
       sees: "unreadable: its kind has not been listed yet",
     },
     {
-      title: "an unreadable list still shows what it last knew",
+      title: "a failed list keeps its last known object",
       watch: { kind: "unreadable", at: "5", shows: "u@5" },
       sees: "u@5",
     },
@@ -150,7 +150,7 @@ describe("an observed object, without a write of ours", () => {
   });
 });
 
-describe("an observed object, after a write of ours", () => {
+describe("an observed object after our own write", () => {
   test.each<Row>([
     {
       title: "the watch is behind: our write counts",
@@ -171,19 +171,19 @@ describe("an observed object, after a write of ours", () => {
       sees: "u@10",
     },
     {
-      title: "the watch is ahead: somebody wrote after us",
+      title: "the watch is ahead and shows another client's write",
       written: "u@10",
       watch: { kind: "synced", at: "12", shows: "u@12" },
       sees: "u@12",
     },
     {
-      title: "the watch is ahead and shows nothing: somebody deleted it",
+      title: "the watch is ahead and shows that the object was deleted",
       written: "u@10",
       watch: { kind: "synced", at: "12" },
       sees: "nothing known",
     },
     {
-      title: "the watch shows another object of an earlier life",
+      title: "the watch shows an earlier object of the same name",
       written: "v@10",
       watch: { kind: "synced", at: "9", shows: "u@7" },
       sees: "v@10",
@@ -195,19 +195,19 @@ describe("an observed object, after a write of ours", () => {
       sees: "u@10",
     },
     {
-      title: "and of any length",
+      title: "versions of any length compare correctly",
       written: "u@99999999999999999999",
       watch: { kind: "synced", at: "100000000000000000000", shows: "u@100000000000000000000" },
       sees: "u@100000000000000000000",
     },
     {
-      title: "an unreadable list does not make our write undone",
+      title: "a failed list does not hide our write",
       written: "u@10",
       watch: { kind: "unreadable", at: "12" },
       sees: "u@10",
     },
     {
-      title: "what we created is not absent any more",
+      title: "our create overrides an earlier GET that found nothing",
       isAbsent: true,
       written: "u@10",
       watch: { kind: "synced", at: "9" },
@@ -217,7 +217,7 @@ describe("an observed object, after a write of ours", () => {
     expect(brief(sightingOf(row))).toBe(row.sees);
   });
 
-  test("once the watch has caught up our write is forgotten, also when the watch begins anew", () => {
+  test("our write is forgotten once the watch has caught up, even if the watch restarts", () => {
     const view = new Responses();
     const followings: Following[] = [];
     let state = stateOf({ kind: "synced", at: "10", shows: "u@10" });

@@ -91,7 +91,7 @@ test.each([{ readable: 3 }, { group: "other" }])(
   },
 );
 
-test("stacks that no replica takes come back, and stay for five minutes", async () => {
+test("stacks that no other replica takes are reacquired, and kept for five minutes", async () => {
   const { add, run } = openGroup(4);
   const { events } = add("a");
   add("b", { isStuck: true });

@@ -6,8 +6,8 @@ import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 
 const taken: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
 
-describe("whose Lease it is", () => {
-  test("who else holds it is told once, and that it is ours at the end; no answer is no news", async () => {
+describe("Lease ownership", () => {
+  test("logs another holder once and a takeover once, but not a failed renewal as a change", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const states: { now: LeaseState | undefined } = { now: taken };
@@ -28,7 +28,7 @@ describe("whose Lease it is", () => {
     ]);
   });
 
-  test("one that is ours from the beginning is no news", async () => {
+  test("logs nothing if the Lease is acquired at the start", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const held: LeaseState = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
@@ -38,7 +38,7 @@ describe("whose Lease it is", () => {
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([]);
   });
 
-  test("it is given back at the end", async () => {
+  test("releases the Lease on shutdown", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const lease = fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } });

@@ -15,14 +15,14 @@ async function reopen(): Promise<FakeStack> {
   return openFakeStack({ like: before });
 }
 
-test("a preview plans what is in force", async () => {
+test("a preview plans the active revision", async () => {
   const fake = await reopen();
   const { objects, revision } = await previewStack(fake.stack);
   expect(objects.map(({ id, action }) => `${id} ${action}`)).toEqual(["ConfigMap/shop/a keep"]);
   expect(revision).not.toBe("");
 });
 
-test("what could not be looked at makes no plan: what an earlier run left is not shown as one", async () => {
+test("a preview that cannot read Git lists no objects, rather than those of an earlier run", async () => {
   const fake = await reopen();
   fake.source.onRequest = () => {
     throw new SourceError("unreachable", "down");
@@ -32,7 +32,7 @@ test("what could not be looked at makes no plan: what an earlier run left is not
   expect([revision, objects, refusals.map(({ code }) => code)]).toEqual(["", [], ["unreachable"]]);
 });
 
-test("a ref that the repository does not have makes no plan, though something is in force", async () => {
+test("a preview of a missing ref lists no objects, even if a revision is active", async () => {
   const fake = await reopen();
   fake.source.onRequest = (line) => {
     if (line === "tip") throw new SourceError("no-such-branch", "no branch topic");

@@ -64,7 +64,7 @@ async function start(where: string) {
 }
 
 describe.each(["this process", "another replica"])("a dependency in %s", (where) => {
-  test("goes first, although the dependent hears of the commit earlier", async () => {
+  test("rolls out first, even if the dependent fetches the commit earlier", async () => {
     const { apps, clock, commit, loops, writes } = await start(where);
     commit("2");
     await clock.pass(10_000);

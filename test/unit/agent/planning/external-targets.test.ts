@@ -8,8 +8,8 @@ import { yaml } from "../../../support/plan/graph-builders.ts";
 
 const POLL_MS = 30_000;
 
-describe("O12: targets outside the cluster, asked beside the passes", () => {
-  test("one that holds something is asked once in each interval, and releases it within one", async () => {
+describe("polling of external targets", () => {
+  test("a target that holds a write is polled once per interval, and releases it within one", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     await fake.clock.pass(10 * POLL_MS + 1_000);
@@ -20,7 +20,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
-  test("a pass comes only when an answer is another one", async () => {
+  test("a pass runs only when a result changes", async () => {
     const fake = openHeld(["cloud"]);
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
@@ -32,7 +32,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(running.passes()).toBeGreaterThan(before);
   });
 
-  test("what holds nothing any more is left alone", async () => {
+  test("a target that holds nothing is no longer polled", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     fake.external.says("9.1.0");
@@ -45,7 +45,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     );
   });
 
-  test("without a host in external.allow nothing is asked again", async () => {
+  test("nothing is polled if external.allow is empty", async () => {
     const fake = openHeld(["cloud"], []);
     runFakeStack(fake);
     await fake.clock.pass(10_000);
@@ -54,7 +54,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(fake.external.asked).toHaveLength(before);
   });
 
-  test("the answer that the interval brought opens the gate: nobody is asked twice", async () => {
+  test("a polled result opens the gate without a second request", async () => {
     const fake = openHeld(["cloud"]);
     fake.external.answer = answersIn(["8.19.2", "9.1.0", "8.19.2"]);
     runFakeStack(fake);
@@ -64,7 +64,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect([fake.external.asked.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
   });
 
-  test("a hundred targets are asked, sixteen at a time; the others say that they are too many", async () => {
+  test("polls at most 100 targets, 16 at a time, and reports the others as too many", async () => {
     const names = Array.from({ length: 103 }, (_, index) => `cloud-${index}`);
     const fake = openHeld(names);
     let busy = 0;
@@ -82,7 +82,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(tooMany).toHaveLength(3);
   });
 
-  test("while the Secret cannot be read nobody is asked; afterwards at the next interval", async () => {
+  test("a target is not polled while its Secret is unreadable, and is polled at the next interval afterwards", async () => {
     const fake = openHeld(["cloud"]);
     fake.external.says("9.1.0");
     fake.cluster.onRequest = (line) => {
@@ -96,7 +96,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
-  test("while one is asked again, its last answer stands", async () => {
+  test("the last result stays valid while a poll is running", async () => {
     const fake = openHeld(["cloud"]);
     fake.external.says("8.19.2");
     const running = runFakeStack(fake);
@@ -117,7 +117,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
-  test("the end of the run ends a question", async () => {
+  test("stopping the agent aborts a running poll", async () => {
     const fake = openHeld(["cloud"]);
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
@@ -134,7 +134,7 @@ describe("O12: targets outside the cluster, asked beside the passes", () => {
   });
 });
 
-/** One Kibana for each Secret, at 9.1.0, with nobody who answers yet. */
+/** One Kibana at 9.1.0 for each Secret. The external targets do not respond yet. */
 function openHeld(names: readonly string[], allow: readonly string[] = ["es.example"]): FakeStack {
   const fake = openFakeStack({ config: [`external: { allow: [${allow.join(", ")}], poll: 30s }`] });
   for (const [index, name] of names.entries()) {
@@ -153,7 +153,7 @@ spec: { version: 9.1.0, elasticsearchRef: { secretName: ${secretName} } }
 `;
 }
 
-/** The names of those that are in the cluster. */
+/** The names of the Kibanas in the cluster. */
 function kibanas({ cluster }: FakeStack): readonly string[] {
   return [...cluster.objects.keys()]
     .filter((key) => key.startsWith("Kibana."))
@@ -164,7 +164,7 @@ function version(text: string): ExternalAnswer {
   return { kind: "version", version: text };
 }
 
-/** One after the other, then the last one. */
+/** Returns the versions in turn, and then repeats the last one. */
 function answersIn(versions: readonly string[]): () => ExternalAnswer {
   let next = 0;
   return () => {

@@ -22,7 +22,7 @@ import {
 
 const PARENT = "ConfigMap/agents/lockstep-shop";
 
-/** The agent starts again, its parent is gone, and Secrets cannot be listed. */
+/** Restarts the agent without its state ConfigMap, and with Secrets that cannot be listed. */
 function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
   before.cluster.remove(PARENT);
   before.cluster.unlistable.add("Secret");
@@ -31,7 +31,7 @@ function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
   return openFakeStack({ like: before });
 }
 
-/** It came back to a stack that had lost its parent meanwhile. */
+/** An API group becomes available again after the stack has lost its state ConfigMap. */
 async function returnGroup(): Promise<FakeStack> {
   const before = await install(WITH_BOAT);
   silenceBoats(before);
@@ -43,8 +43,8 @@ async function returnGroup(): Promise<FakeStack> {
   return fake;
 }
 
-describe("a parent that was lost", () => {
-  test("a kind that may not be listed is not pruned, is told once, and holds nothing else", async () => {
+describe("after the state ConfigMap is lost", () => {
+  test("a forbidden kind is not pruned, causes one warning, and holds no other prune", async () => {
     const fake = lose(await install(WITH_SECRET), "forbidden");
     await move(fake, C_ONLY);
     expect(deletes(fake)).toEqual([`delete ${A}`]);
@@ -60,14 +60,14 @@ describe("a parent that was lost", () => {
     expect(fake.stack.status.lints).toEqual([]);
   });
 
-  test("a kind in Git that may not be listed stops every delete: it may run what was dropped", async () => {
+  test("a forbidden kind that is in Git holds every prune, because its objects may use the orphans", async () => {
     const fake = lose(await install(WITH_SECRET), "forbidden");
     await move(fake, { ...C_ONLY, "s.yaml": WITH_SECRET["s.yaml"].replace(AFTER_A, "{}") });
     expect(deletes(fake)).toEqual([]);
     expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Secret cannot be listed`)]);
   });
 
-  test("a kind that does not answer may have members: it stops every delete until it does", async () => {
+  test("an unreachable kind may have members, so it holds every prune until it can be listed", async () => {
     const fake = lose(await install(WITH_SECRET), "unreachable");
     await move(fake, C_ONLY);
     expect(deletes(fake)).toEqual([]);
@@ -79,7 +79,7 @@ describe("a parent that was lost", () => {
     expect(kinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("so does a group of which not even the kinds are known, and the parent keeps naming it", async () => {
+  test("an unavailable API group holds every prune, and stays in the inventory as a wildcard", async () => {
     const before = await install(WITH_BOAT);
     silenceBoats(before);
     before.cluster.remove(PARENT);
@@ -97,7 +97,7 @@ describe("a parent that was lost", () => {
     expect(kinds(later)).toEqual(["ConfigMap"]);
   });
 
-  test("a kind of a group that came back, which may not be listed, holds nothing else", async () => {
+  test("a forbidden kind of a recovered API group holds no other prune", async () => {
     const fake = await returnGroup();
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([`delete ${A}`]);
@@ -108,7 +108,7 @@ describe("a parent that was lost", () => {
     expect(kinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("a kind of a group that came back is not forgotten while its list is lost again", async () => {
+  test("a kind of a recovered API group stays in the inventory while its list fails", async () => {
     const fake = await returnGroup();
     fake.cluster.listRefusal = "unreachable";
     const answer = { kinds: ["Boat.sea.example"], unknown: [], unanswered: [] };
@@ -121,7 +121,7 @@ describe("a parent that was lost", () => {
     expect(deletes(fake)).toEqual([`delete ${BOAT}`, `delete ${A}`]);
   });
 
-  test("a group that ceased to be had none", async () => {
+  test("an API group that was removed has no members", async () => {
     const before = await install(A_AND_C);
     before.cluster.silent.add("sea.example");
     before.cluster.put(AGGREGATED);
@@ -135,7 +135,7 @@ describe("a parent that was lost", () => {
     expect(kinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("a stack that has nothing anywhere is a new one: nothing hides", async () => {
+  test("a stack without any members counts as new, so a forbidden kind holds no prune", async () => {
     const fake = openFakeStack();
     fake.cluster.unlistable.add("Secret");
     await move(fake, A_AND_C);

@@ -18,7 +18,7 @@ function kinds({ stack }: FakeStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
-/** The stack `store` is in sync with these files, and ends. */
+/** Syncs these files as the stack `store`, and then stops it. */
 async function installStore(files: Readonly<Record<string, string>>): Promise<FakeStack> {
   const store = openFakeStack({ name: "store" });
   store.source.commit(files);
@@ -28,7 +28,7 @@ async function installStore(files: Readonly<Record<string, string>>): Promise<Fa
   return store;
 }
 
-/** The same stack as `shop`, which was `store` before. */
+/** Runs the stack as `shop`, renamed from `store`. */
 async function rename(store: FakeStack): Promise<FakeStack> {
   const shop = openFakeStack({ like: store, config: ["renamedFrom: [store]"] });
   run(shop);
@@ -37,7 +37,7 @@ async function rename(store: FakeStack): Promise<FakeStack> {
 }
 
 describe("a stack that is renamed", () => {
-  test("deletes what Git dropped under the old name, in order, and then the old parent", async () => {
+  test("prunes orphans with the old name in order, and then deletes the old state ConfigMap", async () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
     const shop = await rename(store);
@@ -46,7 +46,7 @@ describe("a stack that is renamed", () => {
     expect(kinds(shop)).toEqual(["ConfigMap"]);
   });
 
-  test("also when it ran under its new name before anybody said what it was called", async () => {
+  test("prunes them even if it ran under the new name before renamedFrom was set", async () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
     const unaware = openFakeStack({ like: store });
@@ -61,14 +61,14 @@ describe("a stack that is renamed", () => {
     ]);
   });
 
-  test("also when the old parent was lost", async () => {
+  test("prunes them even if the old state ConfigMap was lost", async () => {
     const store = await installStore(ALL);
     store.cluster.remove(OLD_PARENT);
     store.source.commit(C_ONLY);
     expect(deletes(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
   });
 
-  test("keeps the old parent as long as something stays under the old name", async () => {
+  test("keeps the old state ConfigMap while any member has the old name", async () => {
     const store = await installStore(KEPT);
     store.source.commit(C_ONLY);
     const shop = await rename(store);
@@ -81,7 +81,7 @@ describe("a stack that is renamed", () => {
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
   });
 
-  test("has the brake for what went under the old name, too", async () => {
+  test("applies the prune limit to orphans with the old name", async () => {
     const many = Array.from({ length: 12 }, (_, index) => `m${index + 10}`);
     const store = await installStore({
       ...C_ONLY,

@@ -18,7 +18,7 @@ const USER = "ConfigMap/shop/u";
 const USER_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${A}@exists }`);
 const FREED_TEXT = configMapText("u", "1");
 
-/** `shop` runs with `a` and `c`, `billing` is in its config alone. */
+/** `shop` runs with `a` and `c`. `billing` is configured, but does not run. */
 async function installBeside(files: Readonly<Record<string, string>>): Promise<{
   readonly fake: FakeStack;
   readonly billing: FakeSource;
@@ -33,8 +33,8 @@ async function installBeside(files: Readonly<Record<string, string>>): Promise<{
   return { fake, billing, running };
 }
 
-describe("beside a stack of the config that is not open", () => {
-  test("its repository is asked before a delete, and only then", async () => {
+describe("with another configured stack that does not run in this process", () => {
+  test("its repository is fetched before a prune, and only then", async () => {
     const { fake, billing, running } = await installBeside({ "readme.md": "nothing" });
     expect(billing.requests).toEqual([]);
     fake.source.commit(C_ONLY);
@@ -46,7 +46,7 @@ describe("beside a stack of the config that is not open", () => {
     expect(billing.requests).toHaveLength(asked);
   });
 
-  test("what is found there stays, and is not asked for again before this stack's next commit", async () => {
+  test("an object that moved there is kept, and not checked again before this stack's next commit", async () => {
     const { fake, billing, running } = await installBeside(A_ONLY);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
@@ -69,21 +69,21 @@ describe("beside a stack of the config that is not open", () => {
     readonly break: (billing: FakeSource) => void;
   }>([
     {
-      title: "does not answer",
+      title: "is unreachable",
       told: "the repository is down",
       break: (billing) => {
         billing.refusal = new SourceError("unreachable", "the repository is down");
       },
     },
     {
-      title: "has problems",
+      title: "has an invalid tip",
       told: "broken.yaml",
       break: (billing) => {
         billing.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
       },
     },
   ])(
-    "one that $title holds the delete, is asked twice a minute, and mended lets it go",
+    "a repository that $title holds the prune, is retried twice a minute, and releases it once fixed",
     async (row) => {
       const { fake, billing } = await installBeside({ "readme.md": "nothing" });
       row.break(billing);
@@ -104,7 +104,7 @@ describe("beside a stack of the config that is not open", () => {
     },
   );
 
-  test("a preview asks as well, and says what a sync does", async () => {
+  test("a preview checks the other stack too, and agrees with a sync", async () => {
     const { fake, running } = await installBeside({ "readme.md": "nothing" });
     await running.stop();
     const later = openFakeStack({
@@ -120,7 +120,7 @@ describe("beside a stack of the config that is not open", () => {
     await fake.clock.pass(10_000);
   });
 
-  test("what it gave up is taken over", async () => {
+  test("an object that it dropped is taken over", async () => {
     const { fake, billing } = await installBeside({ "readme.md": "nothing" });
     const source = new FakeSource();
     source.commit(A_ONLY);
@@ -172,8 +172,8 @@ async function installBoth(): Promise<{
   return { shop, billing, passes: () => runs.reduce((sum, each) => sum + each.passes(), 0) };
 }
 
-describe("beside a stack of the config that is open", () => {
-  test("what it still uses stays until it does not, and goes without another event", async () => {
+describe("with another stack that runs in this process", () => {
+  test("an orphan stays while the other stack uses it, and is then pruned without another event", async () => {
     const { shop, billing } = await installBoth();
     shop.source.commit(C_ONLY);
     billing.source.commit({ "u.yaml": FREED_TEXT });
@@ -182,7 +182,7 @@ describe("beside a stack of the config that is open", () => {
     expect(writes.slice(-2)).toEqual([`apply ${USER}`, `delete ${A}`]);
   });
 
-  test("what uses it in vain is named, and neither stack keeps the other busy", async () => {
+  test("a lasting hold names the dependent, and neither stack keeps requeueing the other", async () => {
     const { shop, billing, passes } = await installBoth();
     shop.source.commit(C_ONLY);
     await shop.clock.pass(10_000);
@@ -199,7 +199,7 @@ describe("beside a stack of the config that is open", () => {
     expect(deletes(shop)).toEqual([`delete ${A}`]);
   });
 
-  test("what the cluster refuses of that one holds this one's deletes, and nothing else", async () => {
+  test("an API error of the other stack holds only this stack's prunes", async () => {
     const family = new StackRegistry();
     const outside = openFakeStack();
     const broken = new FakeSource();
@@ -231,7 +231,7 @@ describe("beside a stack of the config that is open", () => {
     );
   });
 
-  test("two that wait for each other do not ring for ever", async () => {
+  test("two stacks that wait for each other stop requeueing", async () => {
     const { shop, billing, passes } = await installBoth();
     billing.source.commit({ "u.yaml": USER_TEXT, "b.yaml": configMapText("b", "1") });
     const v = configMapText("v", "1", "{ lockstep.dev/after: ConfigMap/shop/b@exists }");

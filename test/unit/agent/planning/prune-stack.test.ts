@@ -31,8 +31,8 @@ async function install(
   return { ...fake, running };
 }
 
-describe("what Git no longer has", () => {
-  test("is deleted, dependents first, and the parent forgets nothing before", async () => {
+describe("an object that was removed from Git", () => {
+  test("is deleted after its dependents, and stays in the inventory until then", async () => {
     const fake = await install();
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(60_000);
@@ -40,7 +40,7 @@ describe("what Git no longer has", () => {
     expect(fake.running.statuses.at(-1)).toMatchObject({ inSync: true, orphans: [] });
   });
 
-  test("is deleted once: a pass that follows sends nothing", async () => {
+  test("is deleted once, and later passes send nothing", async () => {
     const fake = await install();
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(60_000);
@@ -49,7 +49,7 @@ describe("what Git no longer has", () => {
     expect(fake.cluster.requests.length).toBe(before);
   });
 
-  test("a delete that lost a race is decided again; one that was refused waits", async () => {
+  test("is planned again after a conflict, and waits after a rejected delete", async () => {
     const fake = await install();
     const codes: ("conflict" | "forbidden")[] = ["conflict", "forbidden"];
     fake.cluster.onRequest = (line) => {
@@ -68,7 +68,7 @@ describe("what Git no longer has", () => {
     expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${B}`, `delete ${B}`, `delete ${A}`]);
   });
 
-  test("a kind that cannot be listed stops every delete", async () => {
+  test("is not deleted while a kind cannot be listed", async () => {
     const fake = await install();
     fake.cluster.unlistable.add("ConfigMap");
     fake.cluster.catchUp();
@@ -78,8 +78,8 @@ describe("what Git no longer has", () => {
   });
 });
 
-describe("the brake", () => {
-  test("an empty source deletes nothing, until a person confirms that very commit", async () => {
+describe("the prune limit", () => {
+  test("an empty source deletes nothing until the user confirms that commit", async () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
     await fake.clock.pass(60_000);
@@ -92,7 +92,7 @@ describe("the brake", () => {
     expect(fake.cluster.objects.has(keyFrom(A))).toBe(false);
   });
 
-  test("the confirmation is for that commit alone", async () => {
+  test("a confirmation applies to one commit only", async () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
     await fake.clock.pass(10_000);

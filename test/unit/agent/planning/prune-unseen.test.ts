@@ -34,10 +34,10 @@ spec: {group: sea.example, names: {kind: Boat, plural: boats}}
 
 describe("a kind that is not served", () => {
   test.each<{ readonly title: string; readonly there?: JsonObject; readonly refused?: string }>([
-    { title: "another server has its group", there: AGGREGATED },
-    { title: "a definition makes it", there: DEFINITION },
-    { title: "nobody may ask for definitions", refused: "list CustomResourceDefinition" },
-    { title: "nobody may ask for other servers", refused: "list APIService" },
+    { title: "an aggregated API server has its group", there: AGGREGATED },
+    { title: "a CRD defines it", there: DEFINITION },
+    { title: "CRDs may not be listed", refused: "list CustomResourceDefinition" },
+    { title: "APIServices may not be listed", refused: "list APIService" },
   ])("may have members: $title", async ({ there, refused }) => {
     const fake = await install(WITH_BOAT);
     if (there !== undefined) fake.cluster.put(there);
@@ -55,7 +55,7 @@ describe("a kind that is not served", () => {
     expect(kinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("has none once nothing makes it any more", async () => {
+  test("has no members once no CRD or APIService provides it", async () => {
     const fake = await install(WITH_BOAT);
     fake.cluster.notServed.add("Boat.sea.example");
     await move(fake, C_ONLY);
@@ -64,8 +64,8 @@ describe("a kind that is not served", () => {
   });
 });
 
-describe("a kind that nobody knew when Git was read", () => {
-  test("stops every delete until it is known", async () => {
+describe("a kind that was unknown at checkout", () => {
+  test("holds every prune until it is served", async () => {
     const fake = await install(A_AND_C);
     fake.cluster.notServed.add("Boat.sea.example");
     const files = { ...C_ONLY, "b.yaml": WITH_BOAT["b.yaml"].replace(AFTER_A, "{}") };
@@ -81,7 +81,7 @@ describe("a kind that nobody knew when Git was read", () => {
     expect(deletes(fake)).toEqual([`delete ${A}`]);
   });
 
-  test("of another stack: nobody knows which objects of that kind it has", async () => {
+  test("makes another stack's keys unknown for orphans of that kind", async () => {
     const [own, other] = [await install(C_ONLY), openFakeStack()];
     other.cluster.notServed.add("Boat.sea.example");
     await move(other, WITH_BOAT);
@@ -90,7 +90,7 @@ describe("a kind that nobody knew when Git was read", () => {
   });
 });
 
-/** What one stack knows of another when an object of its own is in Git no more. */
+/** The keys that `stack` knows of `other`, when it has this orphan. */
 function keysOfOther(
   stack: Reconciler,
   other: Reconciler,
@@ -115,8 +115,8 @@ function keysOfOther(
   return siblings[0]?.keys;
 }
 
-describe("what was written and no watch shows yet", () => {
-  test("goes before its target, and its kind is remembered until a list says that it is gone", async () => {
+describe("a written object that no watch shows yet", () => {
+  test("is pruned before its target, and its kind stays in the inventory until a list confirms that it is gone", async () => {
     const fake = await install(A_AND_C);
     fake.cluster.isWatchBehind = true;
     await move(fake, WITH_SECRET);

@@ -86,7 +86,7 @@ test("50 unchanged pull requests cause no render, after a restart or an unrelate
   expect([shop.comments.size, shop.countRenders()]).toEqual([25, 25]);
 });
 
-test("an error in one pull request spares the others, and is retried after a minute", async () => {
+test("an error in one pull request does not affect the others, and is retried after a minute", async () => {
   const shop = await open();
   for (const value of ["1", "2"]) shop.propose({ "a.yaml": configMapText("a", value) });
   const { comment } = shop.forge;
@@ -157,7 +157,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   const changed = { ...files, "a.yaml": configMapText("a", "new") };
   shop.propose(changed);
   await shop.publish();
-  // To mask a value that Git shows would tell that it is also a secret.
+  // Masking a value that is visible in Git would reveal that it is also a secret.
   expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
   source.commit(changed);
   expect(JSON.stringify(await previewStack(stack, { hasDiffs: true }))).not.toContain("hidden");

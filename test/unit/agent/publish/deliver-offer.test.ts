@@ -11,7 +11,7 @@ import {
 } from "../../../support/agent/offer-world.ts";
 import { found, offered } from "../../../support/documents/offer-builder.ts";
 
-describe("the pull request of a stack", () => {
+describe("the drift pull request", () => {
   test("is opened once for a drift, with the edit, the labels and the number in the status", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
@@ -26,7 +26,7 @@ describe("the pull request of a stack", () => {
     expect(world.stack.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
   });
 
-  test("a storm makes one pull request, made anew at most once per reports.every", async () => {
+  test("a burst of changes makes one pull request, rebuilt at most once per reports.every", async () => {
     const world = await openOffering();
     for (let live = 2; live < 50; live += 1) {
       await look(world, offered("x", { live: String(live) }));
@@ -41,7 +41,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.offer?.files.get("a.yaml")).toBe(configMapText("a", "49"));
   });
 
-  test("nothing left to offer: closed with a note, and a new one when there is something new", async () => {
+  test("is closed with a comment when nothing is left to propose, and new drift opens another", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     await look(world);
@@ -56,7 +56,7 @@ describe("the pull request of a stack", () => {
     );
   });
 
-  test("closed by a person: the same drift does not open it again, another value does", async () => {
+  test("after a user closes it, the same drift does not reopen it, but another value does", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     world.forge.change(1, { state: "closed" });
@@ -71,7 +71,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.pulls).toHaveLength(2);
   });
 
-  test("closed by a person, and the agent is started anew: it is still declined", async () => {
+  test("a user's close is remembered after a restart", async () => {
     const world = await openOffering();
     world.stack.pullRequests.publish({
       found: [found(offered("x"), "reverted")],
@@ -90,7 +90,7 @@ describe("the pull request of a stack", () => {
     expect(again.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
   });
 
-  test("merged: Git has it, nothing is offered and nothing is closed", async () => {
+  test("after a merge, nothing is proposed or closed", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     world.source.commit({ "a.yaml": configMapText("a", "2") });
@@ -103,7 +103,7 @@ describe("the pull request of a stack", () => {
     expect(world.stack.pullRequests.proposal.book).toEqual([]);
   });
 
-  test("a commit sets the path to something else: the offer is over", async () => {
+  test("is closed when a commit sets the field to another value", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     world.source.commit({ "a.yaml": configMapText("a", "7") });
@@ -113,7 +113,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.changes.slice(2)).toEqual(["close 1", "comment 1"]);
   });
 
-  test("the branch moved on: the edit is made anew on it", async () => {
+  test("is rebuilt on the new tip when the base branch moves", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     const tip = world.source.commit({ "a.yaml": configMapText("a", "1"), "b.txt": "new" });
@@ -125,7 +125,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.changes.slice(2)).toEqual(["push a.yaml"]);
   });
 
-  test("the branch moves while the edit is made: nothing of an edit of the older commit is on the newer one", async () => {
+  test("an edit of an older commit is not pushed onto a tip that arrives meanwhile", async () => {
     const world = await openOffering();
     world.forge.onRequest = async (name) => {
       if (name !== "tip") return;
@@ -142,7 +142,7 @@ describe("the pull request of a stack", () => {
   });
 
   test.each(["WIP: ", "[WIP] ", "Draft: "])(
-    "made a draft by %j before its title: it stays one",
+    "keeps the draft prefix %j in its title",
     async (mark) => {
       const world = await openOffering();
       await look(world, offered("x"));
@@ -157,7 +157,7 @@ describe("the pull request of a stack", () => {
     },
   );
 
-  test("a word from the forge: it is asked at the next pass, not at the next poll", async () => {
+  test("a webhook makes the next pass read the forge, without waiting for the poll", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     world.forge.change(1, { state: "closed" });
@@ -166,7 +166,7 @@ describe("the pull request of a stack", () => {
     expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
   });
 
-  test("a tip that is refused, and is then taken back: what came meanwhile is offered", async () => {
+  test("drift found while the tip was invalid is proposed once the branch is reset", async () => {
     const world = await openOffering();
     const good = world.source.tip;
     world.source.commit({ "a.yaml": "kind: [" });
@@ -179,7 +179,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.pulls).toHaveLength(1);
   });
 
-  test("what came while a delivery was under way is offered after it", async () => {
+  test("drift found during an update is proposed after it", async () => {
     const world = await openOffering();
     world.forge.onRequest = (name) => {
       if (name !== "create") return;
@@ -196,7 +196,7 @@ describe("the pull request of a stack", () => {
     expect(world.forge.pulls).toHaveLength(1);
   });
 
-  test("nothing to offer: the forge is asked once", async () => {
+  test("the forge is read only once while there is nothing to propose", async () => {
     const world = await openOffering();
     const { reads } = world.forge;
     for (let time = 0; time < 5; time += 1) {

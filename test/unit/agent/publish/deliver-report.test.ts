@@ -10,7 +10,7 @@ const EVERY_MS = 300_000;
 const RETRY_MS = 30_000;
 const down = new SourceError("unreachable", "the remote is down");
 
-/** A commit that is under way until it is told to end. */
+/** Blocks the next commit until the returned function is called. */
 function hold(ledger: FakeLedger): () => void {
   const bell = new Trigger();
   ledger.gate = bell.wait();
@@ -19,8 +19,8 @@ function hold(ledger: FakeLedger): () => void {
   };
 }
 
-describe("reportDrift", () => {
-  test("the first drift is committed at once, beside the passes", async () => {
+describe("ReportPublisher", () => {
+  test("the first drift is committed at once, without blocking the pass", async () => {
     const { stack, ledger } = openFakeStack();
     stack.reports.publish(drifts("a"));
     expect(ledger.requests).not.toContain("commit");
@@ -28,7 +28,7 @@ describe("reportDrift", () => {
     expect(stored(ledger)).toBe("found: a reverted");
   });
 
-  test("the same drift once more commits nothing", async () => {
+  test("repeated drift commits nothing", async () => {
     const { stack, ledger, clock } = openFakeStack();
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
@@ -37,7 +37,7 @@ describe("reportDrift", () => {
     expect(ledger.commits).toHaveLength(1);
   });
 
-  test("what the ledger has already begins no delivery, but for a refusal that may be over", async () => {
+  test("drift that is already reported starts no delivery, unless an earlier error has to be cleared", async () => {
     const { stack, ledger } = openFakeStack();
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
@@ -51,7 +51,7 @@ describe("reportDrift", () => {
     expect(ledger.commits).toHaveLength(1);
   });
 
-  test("news that waits for its time goes at the end of a run: a restart loses none", async () => {
+  test("deferred entries are committed on shutdown, so a restart loses none", async () => {
     const { stack, ledger } = openFakeStack();
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
@@ -62,7 +62,7 @@ describe("reportDrift", () => {
     expect(ledger.commits).toHaveLength(2);
   });
 
-  test("the next news waits for its time, and is then committed without another pass", async () => {
+  test("later drift waits for reports.every, and is then committed without another pass", async () => {
     const { stack, ledger, clock } = openFakeStack();
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
@@ -73,7 +73,7 @@ describe("reportDrift", () => {
     expect(stored(ledger)).toBe("found: a reverted, b reverted");
   });
 
-  test("what is found, and what comes and goes, while a commit is under way is not lost", async () => {
+  test("drift that appears or disappears during a commit is not lost", async () => {
     const { stack, ledger, clock } = openFakeStack();
     const finish = hold(ledger);
     stack.reports.publish(drifts("a"));
@@ -88,7 +88,7 @@ describe("reportDrift", () => {
     expect(ledger.commits).toHaveLength(2);
   });
 
-  test("two commits are never under way at once", async () => {
+  test("two commits never run at once", async () => {
     const { stack, ledger } = openFakeStack();
     const finish = hold(ledger);
     stack.reports.publish(drifts("a"));
@@ -100,14 +100,14 @@ describe("reportDrift", () => {
     await stack.reports.settle();
   });
 
-  test("a stack that is closed delivers what is under way first", async () => {
+  test("closing a stack waits for the running commit", async () => {
     const { stack, ledger } = openFakeStack();
     stack.reports.publish(drifts("a"));
     await stack.close();
     expect(stored(ledger)).toBe("found: a reverted");
   });
 
-  test("after a restart what the ledger already says is not said again", async () => {
+  test("after a restart, drift that is already reported is not committed again", async () => {
     const before = openFakeStack();
     before.stack.reports.publish(drifts("a"));
     await before.stack.reports.settle();
@@ -117,7 +117,7 @@ describe("reportDrift", () => {
     expect(ledger.commits).toHaveLength(1);
   });
 
-  test("a report that somebody broke by hand is written anew", async () => {
+  test("a corrupted report is rewritten", async () => {
     const { stack, ledger } = openFakeStack();
     ledger.files.set(JSON_FILE, "{ not json");
     stack.reports.publish(drifts("a"));
@@ -126,8 +126,8 @@ describe("reportDrift", () => {
   });
 });
 
-describe("reportDrift, the repository refuses", () => {
-  test("the report is queued, said so once, and tried again after half a minute", async () => {
+describe("ReportPublisher, Git errors", () => {
+  test("the report is queued with one warning, and retried after 30 seconds", async () => {
     const { stack, ledger, clock, warnings } = openFakeStack();
     ledger.refusal = down;
     stack.reports.publish(drifts("a"));
@@ -140,7 +140,7 @@ describe("reportDrift, the repository refuses", () => {
     expect(warnings).toEqual(["the drift report is queued: the remote is down"]);
   });
 
-  test("passes meanwhile do not ask it sooner", async () => {
+  test("passes do not trigger an earlier retry", async () => {
     const { stack, ledger } = openFakeStack();
     ledger.refusal = down;
     stack.reports.publish(drifts("a"));
@@ -150,7 +150,7 @@ describe("reportDrift, the repository refuses", () => {
     expect(ledger.requests).toHaveLength(1);
   });
 
-  test("when it is back, one commit tells the newest and all that came and went", async () => {
+  test("after the outage, one commit reports the current drift and all that occurred meanwhile", async () => {
     const { stack, ledger, clock } = openFakeStack();
     ledger.refusal = down;
     stack.reports.publish(drifts("a"));
@@ -163,7 +163,7 @@ describe("reportDrift, the repository refuses", () => {
     expect(ledger.commits).toHaveLength(1);
   });
 
-  test("that it is back is looked at again: the status says so", async () => {
+  test("recovery clears the error and requests a pass", async () => {
     const { stack, ledger, clock } = openFakeStack();
     ledger.refusal = down;
     stack.reports.publish(drifts("a"));
@@ -175,7 +175,7 @@ describe("reportDrift, the repository refuses", () => {
     expect(stack.errors.has("ledger")).toBe(false);
   });
 
-  test("a commit that is refused after a wait loses nothing", async () => {
+  test("a commit that fails after a delay loses no entries", async () => {
     const { stack, ledger, clock } = openFakeStack();
     const finish = hold(ledger);
     stack.reports.publish(drifts("a"));

@@ -9,7 +9,7 @@ import type { FakeStack } from "../../../support/agent/fake-stack.ts";
 import { EVERY_MS, openOffering, pass, revert } from "../../../support/agent/offer-world.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
-/** A stack with a reverted change that a person declined by closing its pull request. */
+/** A stack with a reverted change that a user declined by closing its pull request. */
 async function openDeclined(): Promise<FakeStack> {
   const world = await openOffering();
   await revert(world, "2");
@@ -32,8 +32,8 @@ const DECLINED: DeclinedStatus = {
   pullRequest: 1,
 };
 
-describe("what a person declined", () => {
-  test("stands in the status: which, by which pull request, and until when", async () => {
+describe("a declined proposal", () => {
+  test("appears in the status with its pull request and expiry", async () => {
     const { stack } = await openDeclined();
     const until = "1970-01-08T00:16:40.000Z";
     expect(stack.status.declined).toEqual([{ ...DECLINED, live: "2", until }]);
@@ -46,7 +46,7 @@ describe("what a person declined", () => {
     );
   });
 
-  test("is over once the pull request is opened again, or the value is another one", async () => {
+  test("ends when the pull request is reopened, or the value changes", async () => {
     const world = await openDeclined();
     await answer(world, "open");
     expect(world.stack.status.declined).toBeUndefined();
@@ -57,7 +57,7 @@ describe("what a person declined", () => {
     expect(world.stack.status.declined).toBeUndefined();
   });
 
-  test("is told in ten lines at most; what is gone is said to be gone", () => {
+  test("the text output lists at most ten, and describes a removed field as removed", () => {
     const declined = Array.from({ length: 12 }, (_, index) => ({
       ...DECLINED,
       path: `/data/k${index}`,

@@ -13,7 +13,7 @@ import {
 } from "../../../support/agent/offer-world.ts";
 import { offered } from "../../../support/documents/offer-builder.ts";
 
-/** After `after` more requests nothing of this process reaches the forge, nor is a thing remembered. */
+/** Simulates a crash: after `after` more requests, none reaches the forge. */
 function killAfter(world: FakeStack, after: number): void {
   let left = after;
   world.forge.onRequest = () => {
@@ -25,7 +25,7 @@ function killAfter(world: FakeStack, after: number): void {
 const AFTER = [0, 1, 2, 3, 4, 5, 6, 7];
 
 test.each(AFTER)(
-  "killed after %i requests while it opens, changes and closes: one pull request at a time, and the last word holds",
+  "after a crash at request %i of opening, updating or closing, one pull request is open and has the latest value",
   async (after) => {
     let world = openFakeStack({ config: OFFERING });
     world.source.commit({ "a.yaml": configMapText("a", "1") });
@@ -41,7 +41,7 @@ test.each(AFTER)(
       await look(world, ...drifts);
       world = await startAnew(world);
       await look(world, ...drifts);
-      // What a restart of this world closes counts as our own doing, so the next one waits.
+      // A close after a restart counts as our own, so the next pull request is delayed.
       await world.clock.pass(20 * EVERY_MS);
       await look(world, ...drifts);
       const open = world.forge.pulls.filter(({ state }) => state === "open");
@@ -51,7 +51,7 @@ test.each(AFTER)(
   },
 );
 
-/** The next pull request is opened, and nobody here hears of it. */
+/** The forge creates the next pull request, but the response is lost. */
 function loseAnswer({ forge }: FakeStack): void {
   forge.onRequest = (name) => {
     if (name !== "create") return;
@@ -63,11 +63,11 @@ function loseAnswer({ forge }: FakeStack): void {
   };
 }
 
-describe("opened, and nobody heard of it", () => {
+describe("a pull request whose creation was not confirmed", () => {
   test.each([
     ["killed", startAnew],
     ["without an answer", async (world: FakeStack) => await Promise.resolve(world)],
-  ])("%s: a person's close of it is respected until the drift changes", async (_, goOn) => {
+  ])("%s: a user's close is respected until the drift changes", async (_, goOn) => {
     const world = await openOffering();
     loseAnswer(world);
     await revert(world, "2");
@@ -86,7 +86,7 @@ describe("opened, and nobody heard of it", () => {
     expect(again.forge.pulls).toHaveLength(2);
   });
 
-  test("the close of an earlier one is not taken for a close of this one", async () => {
+  test("the close of an earlier pull request is not mistaken for a close of this one", async () => {
     const world = await openOffering();
     await revert(world, "2");
     world.forge.change(1, { state: "closed" });
@@ -96,7 +96,7 @@ describe("opened, and nobody heard of it", () => {
       if (name === "create") throw new ForgeError("unreachable", "killed");
     };
     await revert(world, "3");
-    // Forges show the branch's tip also for one that was closed before.
+    // Forges report the branch's current tip even for a pull request that was closed earlier.
     world.forge.change(1, { headCommit: world.forge.offer?.commit ?? "" });
     const again = await startAnew(world);
     expect(again.stack.pullRequests.proposal.book).toMatchObject([
@@ -106,7 +106,7 @@ describe("opened, and nobody heard of it", () => {
   });
 });
 
-test("killed after our own close: what comes back is not taken for declined", async () => {
+test("after a crash following our own close, recurring drift does not count as declined", async () => {
   const world = await openOffering();
   await look(world, offered("x"));
   world.forge.onRequest = (name) => {

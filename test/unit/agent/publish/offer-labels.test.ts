@@ -25,7 +25,7 @@ async function openUnlabelled(): Promise<FakeStack> {
   return world;
 }
 
-test("labels that were refused: the status says so and names the pull request, and they are set once they may be", async () => {
+test("a failure to label is reported with the pull request's number, and retried", async () => {
   const world = await openUnlabelled();
   await pass(world);
   expect(world.stack.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
@@ -37,7 +37,7 @@ test("labels that were refused: the status says so and names the pull request, a
   expect(world.stack.errors.has("forge")).toBe(false);
 });
 
-test("labels that are refused for long: the pull request changes at its pace all the same", async () => {
+test("a lasting failure to label does not change the rate of updates", async () => {
   const world = await openUnlabelled();
   for (let live = 3; live < 20; live += 1) {
     await look(world, offered("x", { live: String(live) }));
@@ -48,7 +48,7 @@ test("labels that are refused for long: the pull request changes at its pace all
   expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / EVERY_MS));
 });
 
-test("killed before it was labelled: labelled after the restart, once", async () => {
+test("after a crash before labelling, the labels are added once", async () => {
   const world = await openUnlabelled();
   const again = await startAnew(world);
   expect(again.forge.labels).toEqual(["drift"]);
@@ -58,7 +58,7 @@ test("killed before it was labelled: labelled after the restart, once", async ()
   expect(again.forge.labels).toEqual(["drift"]);
 });
 
-test("nothing is known of it any more: a person may have taken the labels off, so they stay off", async () => {
+test("labels are not added again after the state is lost, because a user may have removed them", async () => {
   const world = await openOffering();
   await revert(world, "2");
   world.forge.labels.splice(0);

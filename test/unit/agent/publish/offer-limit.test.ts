@@ -22,7 +22,7 @@ function driftsOf(name: string, count: number): readonly OfferedDrift[] {
   return Array.from({ length: count }, (_, index) => offered(`k${index}`, { id }));
 }
 
-/** `a` can be edited, the tags of `b` say what its values have to be. */
+/** `a` can be edited. The YAML tags in `b` prevent edits. */
 async function openFull(count: number): Promise<FakeStack> {
   const world = await openOffering();
   world.source.commit({
@@ -40,8 +40,8 @@ async function openFull(count: number): Promise<FakeStack> {
   return world;
 }
 
-describe("more than one pull request offers", () => {
-  test("what cannot be adopted takes no place: older ones that can are offered", async () => {
+describe("more drift than fits in one pull request", () => {
+  test("drift that cannot be adopted does not displace older drift that can", async () => {
     const world = await openFull(2);
     await look(world, ...driftsOf("a", 2), ...driftsOf("b", 150));
     expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: 2 });
@@ -51,7 +51,7 @@ describe("more than one pull request offers", () => {
     expect(body).not.toContain("they are deferred until");
   });
 
-  test("the newest of those that can be adopted are, and the pull request says that there are more", async () => {
+  test("the newest adoptable drift is proposed, and the body mentions the rest", async () => {
     const world = await openFull(OFFERS_MAX + 5);
     await look(world, ...driftsOf("b", 1), ...driftsOf("a", OFFERS_MAX + 5));
     expect(world.stack.pullRequests.proposal.pullRequest).toMatchObject({ offered: OFFERS_MAX });
@@ -62,7 +62,7 @@ describe("more than one pull request offers", () => {
     expect(world.forge.pulls[0]?.body).toContain(`${more}: they are deferred until`);
   });
 
-  test("of long values no more are offered than can be remembered: what people declined is not offered again", async () => {
+  test("long values are proposed only as far as they can be stored, so declined ones are not proposed again", async () => {
     const world = await openFull(OFFERS_MAX);
     const drifts = driftsOf("a", OFFERS_MAX).map((each) => ({ ...each, live: "x".repeat(1_000) }));
     await revertAll(world, drifts);
@@ -77,11 +77,11 @@ describe("more than one pull request offers", () => {
     await revertAll(again, drifts);
     const declined = again.stack.pullRequests.proposal.book.filter(({ isDeclined }) => isDeclined);
     expect(declined).toHaveLength(count);
-    // Beside them is hardly room for another one.
+    // The declined proposals leave almost no room for others.
     expect(again.stack.pullRequests.proposal.pullRequest?.offered ?? 0).toBeLessThan(3);
   });
 
-  test("a full pull request: no more files are read", async () => {
+  test("no more files are read once the pull request is full", async () => {
     const world = await openFull(OFFERS_MAX);
     world.source.requests.splice(0);
     await look(world, ...driftsOf("b", 150), ...driftsOf("a", OFFERS_MAX));

@@ -12,8 +12,8 @@ import {
 } from "../../../support/agent/offer-world.ts";
 import { found, offered } from "../../../support/documents/offer-builder.ts";
 
-describe("the pace of pull requests", () => {
-  test("hooks of our own doing: a storm makes one pull request, made anew at most once per reports.every", async () => {
+describe("the rate limit of pull requests", () => {
+  test("webhooks caused by our own pushes do not speed up the rebuilds", async () => {
     const world = await openOffering();
     for (let live = 2; live < 22; live += 1) {
       world.stack.pullRequests.refresh();
@@ -29,7 +29,7 @@ describe("the pace of pull requests", () => {
   });
 
   test.each([false, true])(
-    "a drift that comes and goes for a day, hooks %s: at most ten pull requests",
+    "drift that comes and goes for a day opens at most ten pull requests (webhooks: %s)",
     async (hasHooks) => {
       const world = await openOffering();
       await comeAndGo(world, async (drifts) => {
@@ -45,7 +45,7 @@ describe("the pace of pull requests", () => {
   );
 });
 
-test("a drift that comes and goes twenty times, and an agent that is started anew each time: at most six pull requests", async () => {
+test("drift that comes and goes twenty times, with a restart each time, opens at most six pull requests", async () => {
   let world = await openOffering();
   for (let time = 0; time < 20; time += 1) {
     await look(world, offered("x"));
@@ -63,7 +63,7 @@ test("a drift that comes and goes twenty times, and an agent that is started ane
 });
 
 describe("a drift that comes and goes for a day opens at most ten pull requests", () => {
-  test("beside one that was declined, whose reopening is looked for", async () => {
+  test("while a declined pull request is polled for a reopening", async () => {
     const world = await openOffering();
     const declined = offered("y", { path: "/data/y", class: "added", desired: undefined });
     await look(world, declined);
@@ -81,7 +81,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     expect(world.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: false }]);
   });
 
-  test("at a forge that takes no comment", async () => {
+  test("if the forge rejects comments", async () => {
     const world = await openOffering();
     const refusal = new ForgeError("refused", "no comments here");
     world.forge.onRequest = (name) => {
@@ -93,7 +93,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     expect(world.forge.pulls.length).toBeLessThanOrEqual(10);
   });
 
-  test("at a forge that refuses now and then", async () => {
+  test("if the forge fails intermittently", async () => {
     const world = await openOffering();
     await comeAndGo(world, async (drifts) => {
       if (drifts.length > 0) {
@@ -107,7 +107,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
   });
 });
 
-/** A day in which `x` is there at every other look. */
+/** Simulates a day in which every other pass finds the drift `x`. */
 async function comeAndGo(
   world: FakeStack,
   see: (drifts: readonly OfferedDrift[]) => Promise<void>,
@@ -119,7 +119,7 @@ async function comeAndGo(
   }
 }
 
-test("closed by a person while a change of it waits for its time: a second hook tells of that, too", async () => {
+test("a webhook reveals a user's close even while an update is deferred", async () => {
   const world = await openOffering();
   await look(world, offered("x"));
   const other = offered("y", { path: "/data/y", class: "added", desired: undefined });
@@ -135,7 +135,7 @@ test("closed by a person while a change of it waits for its time: a second hook 
   expect(world.forge.pulls).toHaveLength(2);
 });
 
-test("what Git answered already, and is found by each look: the forge is asked once", async () => {
+test("drift that Git has settled causes no more forge reads, although each pass finds it", async () => {
   const world = await openOffering();
   const held = offered("x", { desired: "0" });
   await look(world, held);
@@ -149,8 +149,8 @@ test("what Git answered already, and is found by each look: the forge is asked o
   expect(world.forge.pulls).toHaveLength(1);
 });
 
-describe("another process holds the stack", () => {
-  test("the one that held it before asks the forge nothing more, and goes on once it holds it again", async () => {
+describe("after another process takes the Lease", () => {
+  test("the former leader sends nothing to the forge until it leads again", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     const { reads } = world.forge;
@@ -165,7 +165,7 @@ describe("another process holds the stack", () => {
     expect(world.forge.reads).toBeGreaterThan(reads);
   });
 
-  test("what the other one ended meanwhile is not offered again", async () => {
+  test("proposals that the other leader ended are not proposed again", async () => {
     const world = await openOffering();
     world.stack.pullRequests.publish({
       found: [found(offered("x"), "reverted")],

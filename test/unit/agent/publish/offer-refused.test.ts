@@ -12,8 +12,8 @@ import { offered } from "../../../support/documents/offer-builder.ts";
 
 const RETRY_MS = 30_000;
 
-describe("a forge that takes nothing", () => {
-  test("a forge that refuses is not asked again by every look, and gets it once it can", async () => {
+describe("forge errors", () => {
+  test("a failing forge is not retried on every pass, and gets the update once it recovers", async () => {
     const world = await openOffering();
     world.forge.refusal = new ForgeError("unreachable", "the forge is down");
     await look(world, offered("x"));
@@ -29,7 +29,7 @@ describe("a forge that takes nothing", () => {
     expect(world.stack.errors.has("forge")).toBe(false);
   });
 
-  test("a forge that asks for patience gets it", async () => {
+  test("the forge's Retry-After is respected", async () => {
     const world = await openOffering();
     const retryAtMs = world.clock.now() + 10 * RETRY_MS;
     world.forge.refusal = new ForgeError("rate-limited", "slow down", { retryAtMs });
@@ -39,7 +39,7 @@ describe("a forge that takes nothing", () => {
     expect(world.forge.reads).toBe(reads);
   });
 
-  test("somebody pushed to its branch: it is left alone, and the status says so", async () => {
+  test("a branch with another author's commits is not overwritten, and the status reports it", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     const { offer } = world.forge;
@@ -52,7 +52,7 @@ describe("a forge that takes nothing", () => {
     );
   });
 
-  test("made under another reports.author: what we are known to have pushed is made anew, and nothing else is", async () => {
+  test("after reports.author changes, only a commit that we recorded as ours is overwritten", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     await world.clock.pass(2_000);
@@ -74,7 +74,7 @@ describe("a forge that takes nothing", () => {
     );
   });
 
-  test("merged, and then somebody pushed to its branch: the status names it no more", async () => {
+  test("a merged pull request leaves the status, even if another author then pushes to its branch", async () => {
     const world = await openOffering();
     await look(world, offered("x"));
     const { offer } = world.forge;

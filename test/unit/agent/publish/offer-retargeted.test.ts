@@ -6,7 +6,7 @@ import { offered } from "../../../support/documents/offer-builder.ts";
 
 const OPENED = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
 
-/** A stack whose pull request somebody pointed at branch `release`. */
+/** A stack whose pull request a user has retargeted to the branch `release`. */
 async function openRetargeted(): Promise<FakeStack> {
   const world = await openOffering();
   await look(world, offered("x"));
@@ -16,8 +16,8 @@ async function openRetargeted(): Promise<FakeStack> {
   return world;
 }
 
-describe("a pull request that a person pointed at another branch", () => {
-  test("is left as it is, beside no second one, whatever there is to offer; the status says so", async () => {
+describe("a pull request that a user retargeted to another branch", () => {
+  test("is left unchanged, no second one is opened, and the status reports it", async () => {
     const world = await openRetargeted();
     await look(world, offered("x", { live: "3" }));
     await world.clock.pass(EVERY_MS);
@@ -34,7 +34,7 @@ describe("a pull request that a person pointed at another branch", () => {
     );
   });
 
-  test("pointed back: it is made anew, and named as before", async () => {
+  test("is rebuilt once it targets the original branch again", async () => {
     const world = await openRetargeted();
     await look(world, offered("x", { live: "3" }));
     world.forge.change(1, { base: "main" });
@@ -49,7 +49,7 @@ describe("a pull request that a person pointed at another branch", () => {
   });
 
   test.each(["closed", "merged"] as const)(
-    "%s there: the same drift is not offered once more, another value is",
+    "once %s, the same drift is not proposed again, but another value is",
     async (state) => {
       const world = await openRetargeted();
       world.forge.change(1, { state });

@@ -18,7 +18,7 @@ test.each([
   { keys: [], files: [] },
   { keys: ["includeRights: true"], files: ["role.yaml"] },
 ])(
-  "RBAC is offered where that is configured alone: with $keys, $files",
+  "RBAC changes are proposed only with includeRights: $keys gives $files",
   async ({ keys, files }) => {
     const world = await openOffering(...keys);
     world.source.commit({ "role.yaml": ROLE });

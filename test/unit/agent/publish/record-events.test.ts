@@ -25,7 +25,7 @@ function objectOf({ cluster }: FakeStack): Parameters<typeof editObject>[0] {
   return cluster.objects.get(keyFrom(A)) ?? {};
 }
 
-test("Events are sentences: what a held object waits for, who changed what, who deleted it", async () => {
+test("Events describe in sentences what a held object waits for, and who changed or deleted an object", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
@@ -43,11 +43,11 @@ test("Events are sentences: what a held object waits for, who changed what, who 
       "a: Held: waits for ConfigMap/shop/gone: it is neither in the cluster nor in Git (TargetNotFound)",
     ],
   ]);
-  // Values are for the report, and no half sentence of a data structure is for people.
+  // Events contain neither field values nor fragments of data structures.
   expect(JSON.stringify(fake.cluster.events)).not.toMatch(/"9"|\(wants|unknown|by kubectl/);
 });
 
-test("who has an object skipped is told once, and that it is over", async () => {
+test("one Event records who skipped an object, and another that it was resumed", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);

@@ -8,7 +8,7 @@ import { drifts, stored } from "../../../support/agent/report-world.ts";
 const EVERY_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;
 
-/** The Lease goes from one process to the other; what was recorded is in the parent. */
+/** Moves the Lease from one process to the other, after the first has stored its state. */
 async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
   await from.recorder.flush();
   setLeader(from, false);
@@ -18,7 +18,7 @@ async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
   await to.restore();
 }
 
-/** A process that was killed after it had recorded what it could not tell. */
+/** A process that crashed after it had stored a report that it could not push. */
 async function openKilled(): Promise<FakeStack> {
   const killed = openFakeStack();
   killed.ledger.refusal = new SourceError("unreachable", "the remote is down");
@@ -31,7 +31,7 @@ async function openKilled(): Promise<FakeStack> {
   return killed;
 }
 
-/** Two replicas of one agent, of which the first holds the stack. */
+/** Two replicas of one agent, of which the first is the leader. */
 async function openReplicas(): Promise<{ readonly first: FakeStack; readonly second: FakeStack }> {
   const first = openFakeStack();
   const second = openFakeStack({ like: first });
@@ -40,7 +40,10 @@ async function openReplicas(): Promise<{ readonly first: FakeStack; readonly sec
   return { first, second };
 }
 
-/** The first told of `a` and had `b` to tell when the second one took the stack over, found nothing, and told what there was. */
+/**
+ * The first replica reported `a` and had `b` queued. The second then took over, found no drift, and
+ * pushed the queue.
+ */
 async function openTakenOver(): ReturnType<typeof openReplicas> {
   const { first, second } = await openReplicas();
   first.stack.reports.publish(drifts("a"));
@@ -52,7 +55,7 @@ async function openTakenOver(): ReturnType<typeof openReplicas> {
   return { first, second };
 }
 
-test("what waits when the stack goes to another process is told by that one alone", async () => {
+test("after a hand-over, only the new leader pushes the queued entries", async () => {
   const { first } = await openTakenOver();
   const { ledger, clock } = first;
   expect(stored(ledger)).toBe("none: a reverted, b reverted");
@@ -62,13 +65,13 @@ test("what waits when the stack goes to another process is told by that one alon
   expect(ledger.commits).toHaveLength(2);
 });
 
-test("who lost the stack while the repository was down does not tell the past when it is back", async () => {
+test("a replica that lost the Lease during a Git outage does not push its old queue afterwards", async () => {
   const { first, second } = await openReplicas();
   const { ledger, clock } = first;
   ledger.refusal = new SourceError("unreachable", "the remote is down");
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
-  // The pass for which the refusal rang.
+  // The pass that the error requested.
   first.stack.reports.publish(drifts("a"));
   await handOver(first.stack, second.stack);
   ledger.refusal = undefined;
@@ -80,7 +83,7 @@ test("who lost the stack while the repository was down does not tell the past wh
   expect(ledger.commits).toHaveLength(1);
 });
 
-test("a stack that comes back is told of by what the ledger says by then", async () => {
+test("a replica that leads again continues from the current report branch", async () => {
   const { first, second } = await openReplicas();
   const { ledger, clock } = first;
   first.stack.reports.publish(drifts("a"));
@@ -96,7 +99,7 @@ test("a stack that comes back is told of by what the ledger says by then", async
   expect(stored(ledger)).toBe("found: a reverted");
 });
 
-test("a stack that comes back tells nothing again that the other process told", async () => {
+test("a replica that leads again does not repeat what the other one reported", async () => {
   const { first, second } = await openTakenOver();
   const { ledger, clock } = first;
   await handOver(second.stack, first.stack);
@@ -108,7 +111,7 @@ test("a stack that comes back tells nothing again that the other process told", 
   expect(stored(ledger)).toBe("found: c reverted");
 });
 
-test("what the last pass found as the stack was lost is told at once: nobody else knows of it", async () => {
+test("drift found by the pass that lost the Lease is pushed at once, because the new leader cannot know it", async () => {
   const { first } = await openReplicas();
   const { ledger } = first;
   first.stack.reports.publish(drifts("a"));
@@ -119,7 +122,7 @@ test("what the last pass found as the stack was lost is told at once: nobody els
   expect(stored(ledger)).toBe("found: b reverted");
 });
 
-test("a Lease that is renewed late keeps nothing from being told", async () => {
+test("a late Lease renewal delays the report, but does not lose it", async () => {
   const { first } = await openReplicas();
   const { ledger, clock, stack } = first;
   stack.reports.publish(drifts("a"));
@@ -133,12 +136,12 @@ test("a Lease that is renewed late keeps nothing from being told", async () => {
   expect(stored(ledger)).toBe("found: a reverted, b reverted");
 });
 
-test("what an earlier run left stays in the parent until the ledger has it, whoever is killed meanwhile", async () => {
+test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {
   const killed = await openKilled();
   const next = openFakeStack({ like: killed });
   await next.stack.restore();
   next.stack.reports.publish([]);
-  // It is killed before the repository answers.
+  // The process crashes before the repository responds.
   await next.stack.recorder.flush();
   expect(next.stack.state.current?.content.queue).toContain("ConfigMap/shop/a");
   await next.stack.reports.settle();
@@ -147,7 +150,7 @@ test("what an earlier run left stays in the parent until the ledger has it, whoe
   expect(next.stack.state.current?.content.queue).toBe("");
 });
 
-test("what a first pass took back is for the parent before the ledger was read", async () => {
+test("the first pass's reverts are stored even before the report branch has been read", async () => {
   const { stack } = openFakeStack();
   await stack.restore();
   stack.reports.publish(drifts("a"));

@@ -23,7 +23,7 @@ function pair(value: string): Record<string, string> {
 }
 
 describe("runStack", () => {
-  test("brings the cluster to what Git says, then rests: no timer asks anything more", async () => {
+  test("syncs the cluster, and then sends no more requests", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const running = run(fake);
@@ -34,7 +34,7 @@ describe("runStack", () => {
     expect([running.passes(), fake.cluster.requests.length]).toEqual(before);
   });
 
-  test("a tick of the schedule in a converged stack asks the cluster nothing", async () => {
+  test("a scheduled tick sends no API requests for a converged stack", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const running = run(fake);
@@ -56,7 +56,7 @@ describe("runStack", () => {
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
-  test("within a large budget somebody who writes against every revert is answered once a second in the end", {
+  test("within a large fight budget, reverts against a persistent writer slow to one per second", {
     timeout: 20_000,
   }, async () => {
     const fake = openFakeStack({ config: ["fights: { budget: 100 }"] });
@@ -86,7 +86,7 @@ describe("runStack", () => {
     { what: "before each dry run", request: `dry-run ${A}` },
     { what: "before each write", request: `apply ${A}` },
   ])(
-    "somebody who writes $what: never in sync, contested, and over when he stops",
+    "another client that writes $what keeps the stack contested and out of sync until it stops",
     async ({ request }) => {
       const fake = openFakeStack();
       fake.source.commit({ "a.yaml": configMapText("a", "1") });
@@ -130,7 +130,7 @@ describe("runStack", () => {
     expect(writesOfB).toHaveLength(1);
   });
 
-  test("a commit that comes while the first lists are awaited is applied without a tick", async () => {
+  test("a commit that arrives during the initial lists is applied without a tick", async () => {
     const before = openFakeStack();
     before.source.commit(pair("1"));
     const first = run(before);
@@ -163,7 +163,7 @@ describe("runStack", () => {
     expect(perMinute).toBeLessThan(8);
   });
 
-  test("a refused write is tried again when its time has come, without a tick", async () => {
+  test("a rejected write is retried after its backoff, without a tick", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     let refusals = 2;
@@ -179,7 +179,7 @@ describe("runStack", () => {
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
-  test("it ends when it is told to, whatever it waits for", async () => {
+  test("sends no more requests after it is stopped", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const running = run(fake);
@@ -196,7 +196,7 @@ describe("runStack", () => {
 describe("runStack and the Lease", () => {
   const taken: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
 
-  test("held by another: nothing is written; free again: it is", async () => {
+  test("writes nothing while another agent holds the Lease, and starts once it is free", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const states: { now: LeaseState | undefined } = { now: taken };
@@ -208,7 +208,7 @@ describe("runStack and the Lease", () => {
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
-  test("one that cannot be renewed lasts until it expires, and not longer", async () => {
+  test("a Lease that cannot be renewed allows writes until it expires, and no longer", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const states: { now: LeaseState | undefined } = {
@@ -226,7 +226,7 @@ describe("runStack and the Lease", () => {
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 
-  test("whoever takes the stack over reads anew what the one before wrote into the parent", async () => {
+  test("a new leader reads the state ConfigMap again", async () => {
     const fake = openFakeStack();
     fake.source.commit(pair("1"));
     const states: { now: LeaseState | undefined } = { now: taken };
@@ -240,7 +240,7 @@ describe("runStack and the Lease", () => {
     expect(reads).toHaveLength(2);
   });
 
-  test("a new start writes nothing of an older revision while the tip is being asked for", async () => {
+  test("after a restart, no older revision is applied while the tip is being fetched", async () => {
     const before = openFakeStack();
     before.source.commit(pair("1"));
     const first = run(before);

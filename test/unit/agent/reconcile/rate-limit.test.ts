@@ -4,8 +4,8 @@ import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/look-builder.ts";
 
-describe("the pace of reverts", () => {
-  test("seventy edits in seven seconds, each of another object: every one is taken back at once", {
+describe("the rate limit of reverts", () => {
+  test("seventy edits of different objects in seven seconds are each reverted at once", {
     timeout: 20_000,
   }, async () => {
     const fake = openFakeStack();

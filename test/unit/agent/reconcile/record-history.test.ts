@@ -55,14 +55,14 @@ function history(...passes: readonly Pass[]): readonly string[] {
 
 test.each<[string, readonly Pass[], readonly string[]]>([
   ["the first pass", [{}], ["c1 in sync [] 0/0/0/0 +0"]],
-  ["quiet passes count on the one before", [{}, {}, {}], ["c1 in sync [] 0/0/0/0 +2"]],
+  ["idle passes are counted on the previous record", [{}, {}, {}], ["c1 in sync [] 0/0/0/0 +2"]],
   [
     "a new commit",
     [{}, { revision: "c2" }],
     ["c2 in sync [] 0/0/0/0 +0", "c1 in sync [] 0/0/0/0 +0"],
   ],
   [
-    "something is held, then more of it",
+    "the number of held objects grows",
     [{ held: 1 }, { held: 1 }, { held: 2 }],
     ["c1 open [] 0/0/0/2 +0", "c1 open [] 0/0/0/1 +1"],
   ],
@@ -88,7 +88,7 @@ test.each<[string, readonly Pass[], readonly string[]]>([
     ["c1 in sync [a created, b changed, c reverted, d refused, e conflicted] 2/1/1/0 +1"],
   ],
   [
-    "the same revert again is told again",
+    "a repeated revert gets its own record",
     [{ steps: [step("a", "revert")] }, { steps: [step("a", "revert")] }],
     ["c1 in sync [a reverted] 0/1/0/0 +0", "c1 in sync [a reverted] 0/1/0/0 +0"],
   ],

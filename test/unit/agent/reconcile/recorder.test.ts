@@ -31,8 +31,8 @@ function edit({ cluster }: FakeStack, patch: string): void {
   cluster.put(editObject(live, "kubectl-edit", yaml(patch)));
 }
 
-describe("the kinds that the parent names", () => {
-  test("one whose members cannot be listed is kept, and forgotten once nothing of it is left", async () => {
+describe("the kinds in the inventory", () => {
+  test("a kind stays while it cannot be listed, and is dropped once it has no members", async () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
@@ -44,7 +44,7 @@ describe("the kinds that the parent names", () => {
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
 
-  test("one that is served no more has no members", async () => {
+  test("a kind that was removed from the cluster is dropped", async () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
@@ -54,8 +54,8 @@ describe("the kinds that the parent names", () => {
   });
 });
 
-describe("a stack that another process holds", () => {
-  test("what would be reverted is told as open, and nothing is written", async () => {
+describe("a stack that another process leads", () => {
+  test("drift is reported as open, and nothing is written", async () => {
     const fake = await openSynced();
     setLeader(fake.stack, false);
     edit(fake, "data: {x: '9'}");
@@ -65,7 +65,7 @@ describe("a stack that another process holds", () => {
     expect(fake.cluster.writes()).toEqual([]);
   });
 
-  test("lost while a pass writes: its parent and events are the new holder's, the report is not", async () => {
+  test("a pass that loses the Lease writes no state or Events, but still commits its report", async () => {
     const fake = await openSynced();
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
@@ -82,7 +82,7 @@ describe("a stack that another process holds", () => {
   });
 });
 
-test("the first pass after an outage does not tell of it any more", async () => {
+test("the first pass after an outage clears the error", async () => {
   const fake = await openSynced();
   edit(fake, "data: {x: '9'}");
   fake.cluster.onRequest = () => {
@@ -94,7 +94,7 @@ test("the first pass after an outage does not tell of it any more", async () => 
   expect((await pass(fake)).status.refusals).toEqual([]);
 });
 
-test("passes in one second wait together for the status to be written", async () => {
+test("passes within one second share one status write", async () => {
   const fake = await openSynced();
   edit(fake, "data: {x: '9'}");
   await pass(fake);

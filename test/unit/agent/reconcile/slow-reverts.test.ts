@@ -6,7 +6,7 @@ import { keyFrom } from "../../../support/plan/look-builder.ts";
 
 const A = "ConfigMap/shop/a";
 
-test("somebody who writes against every revert is answered five times at once, then after 1, 2 and every 5 minutes; one series of Events tells it", async () => {
+test("a persistent writer is reverted five times at once, then after 1, 2 and every 5 minutes, with one Event series", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const running = run(fake);
@@ -35,7 +35,7 @@ test("somebody who writes against every revert is answered five times at once, t
   const told = fake.cluster.events.filter(({ reason }) => reason === "Contested");
   expect(told.map(({ isSeries }) => isSeries)).toEqual([true, true, true, true]);
   expect(told.at(-1)?.note).toBe("rival changed data.x 8 times: further reverts are rate-limited");
-  // Each revert and each taking is news of the status, and no more than that is written.
+  // The state ConfigMap is written only for each foreign change and each revert.
   expect(countOf("lockstep-shop") - before.parent).toBeLessThanOrEqual(3 * 8);
 
   await fake.clock.pass(4 * 60_000);

@@ -12,7 +12,7 @@ const PULL_REQUEST = [
   "    { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: /token }",
 ];
 
-/** A stack at rest whose hooks ring. */
+/** A settled stack that is registered with a webhook router. */
 async function openRung(
   config: readonly string[] = [],
 ): Promise<FakeStack & { readonly desk: WebhookRouter }> {
@@ -26,28 +26,28 @@ async function openRung(
   return { ...fake, desk };
 }
 
-describe("a hook", () => {
+describe("a webhook", () => {
   test.each([
-    ["the stack's own", [URL], 1],
-    ["the same by ssh among others", ["https://x.example/y", "git@git.example:team/stack.git"], 1],
-    ["another one", ["https://git.example/team/other"], 0],
+    ["the stack's repository", [URL], 1],
+    ["its SSH URL among others", ["https://x.example/y", "git@git.example:team/stack.git"], 1],
+    ["another repository", ["https://git.example/team/other"], 0],
     ["none", [], 1],
-    ["what is no URL", ["team/stack"], 1],
-  ])("that names %s: %s -> %s look", async (_, named, count) => {
+    ["something that is not a URL", ["team/stack"], 1],
+  ])("that names %s: %s triggers %s stacks", async (_, named, count) => {
     const { desk, source } = await openRung();
     expect(desk.trigger(named)).toBe(count);
     await settle();
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
 
-  test("of a stack that has ended finds nobody", async () => {
+  test("does not trigger a stack that was removed", async () => {
     const { stack } = openFakeStack();
     const desk = new WebhookRouter();
     desk.add(stack)();
     expect(desk.trigger([])).toBe(0);
   });
 
-  test("that is sent again and again has the repository asked four times a second, and at last", async () => {
+  test("that is repeated causes four fetches a second, and a final one", async () => {
     const { desk, source, clock } = await openRung();
     for (let count = 0; count < 200; count += 1) {
       desk.trigger([URL]);
@@ -57,7 +57,7 @@ describe("a hook", () => {
     expect(source.requests).toEqual(["tip", "tip", "tip", "tip", "tip"]);
   });
 
-  test("while the repository answers is not lost, and makes no second question beside the first", async () => {
+  test("that arrives during a fetch causes one more fetch after it", async () => {
     const { desk, source, clock } = await openRung();
     const waiting: (() => void)[] = [];
     source.onRequest = async () =>
@@ -75,7 +75,7 @@ describe("a hook", () => {
     waiting[1]?.();
   });
 
-  test("has the forge asked at once, and then once in ten seconds", async () => {
+  test("reads the forge at once, and then at most every ten seconds", async () => {
     const { desk, clock, forge } = await openRung(PULL_REQUEST);
     const asked: number[] = [];
     const began = clock.now();

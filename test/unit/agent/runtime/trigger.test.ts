@@ -2,30 +2,30 @@ import { describe, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 
-/** Whether the wait has ended once everything that can go on has gone on. */
+/** Whether the promise resolves once all pending microtasks have run. */
 async function hasEnded(wait: Promise<void>): Promise<boolean> {
   return Promise.race([wait.then(() => true), settle().then(() => false)]);
 }
 
-describe("a wake-up", () => {
-  test("waits as long as nobody rings", async () => {
+describe("Trigger", () => {
+  test("waits until it is fired", async () => {
     expect(await hasEnded(new Trigger().wait())).toBe(false);
   });
 
-  test("a ring ends the wait", async () => {
+  test("firing ends the wait", async () => {
     const bell = new Trigger();
     const wait = bell.wait();
     bell.fire();
     expect(await hasEnded(wait)).toBe(true);
   });
 
-  test("a ring while nobody waits is not lost", async () => {
+  test("a firing before the wait is not lost", async () => {
     const bell = new Trigger();
     bell.fire();
     expect(await hasEnded(bell.wait())).toBe(true);
   });
 
-  test("several rings before a wait count once", async () => {
+  test("several firings before a wait count as one", async () => {
     const bell = new Trigger();
     bell.fire();
     bell.fire();
@@ -33,7 +33,7 @@ describe("a wake-up", () => {
     expect(await hasEnded(bell.wait())).toBe(false);
   });
 
-  test("a ring between two waits ends the second", async () => {
+  test("a firing between two waits ends the second", async () => {
     const bell = new Trigger();
     const first = bell.wait();
     bell.fire();

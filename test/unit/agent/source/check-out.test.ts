@@ -19,7 +19,10 @@ function configMap(name: string, after?: string): string {
   return objectText(type, after === undefined ? { name } : { name, after });
 }
 
-/** Problems of a revision without what was expected, then the files that are left out. */
+/**
+ * The validation errors of a revision without their `expected` part, followed by the files that are
+ * left out.
+ */
 async function problemsOf(files: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const source = new FakeSource();
   const checked = await checkOut(source.commit(files), {
@@ -44,7 +47,7 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
   ];
 }
 
-describe("all that is wrong with a revision is told at once", () => {
+describe("all validation errors of a revision are reported at once", () => {
   test("syntax, identity, duplicates, annotations and cycles", async () => {
     const told = await problemsOf({
       "broken.yaml": "apiVersion: v1\nkind: 'A\n",
@@ -66,7 +69,7 @@ describe("all that is wrong with a revision is told at once", () => {
     ]);
   });
 
-  test("the other objects of a file with a problem are looked through too", async () => {
+  test("the other objects in an invalid file are checked too", async () => {
     const told = await problemsOf({
       "a.yaml": `${configMap("a")}---\n{apiVersion: v1, kind: A, metadata: {}}\n`,
       "b.yaml": configMap("a"),
@@ -77,7 +80,7 @@ describe("all that is wrong with a revision is told at once", () => {
     ]);
   });
 
-  test("a value that could not be taken makes no second problem", async () => {
+  test("an invalid value causes no follow-up error", async () => {
     const told = await problemsOf({
       "a.yaml": `apiVersion: kibana.k8s.elastic.co/v1
 kind: Kibana
@@ -90,7 +93,7 @@ spec: {elasticsearchRef: {name: .inf, namespace: b}}
     ]);
   });
 
-  test("at most 200 problems", async () => {
+  test("at most 200 errors are reported", async () => {
     const files = Array.from(
       { length: 300 },
       (_, index) => [`${index}.yaml`, "kind: A\n"] as const,
@@ -99,7 +102,7 @@ spec: {elasticsearchRef: {name: .inf, namespace: b}}
   });
 });
 
-describe("nothing is concluded from what a broken file may hold", () => {
+describe("an unparsable file causes no errors about objects that it may define", () => {
   const BROKEN = "apiVersion: v1\nkind: 'A\n";
   const FAULT = "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space";
 
@@ -128,7 +131,7 @@ describe("nothing is concluded from what a broken file may hold", () => {
     expect(await problemsOf({ ...files, "broken.yaml": BROKEN })).toEqual([FAULT]);
   });
 
-  test("without the broken file a missing group is told", async () => {
+  test("without an unparsable file, a reference with a missing API group is reported", async () => {
     const files = {
       "a.yaml": configMap("a", "Service/web"),
       "web.yaml": objectText("apiVersion: serving.knative.dev/v1, kind: Service", { name: "web" }),

@@ -8,19 +8,19 @@ const GOOD = { "a.yaml": configMapText("a", "1") };
 const BETTER = { "a.yaml": configMapText("a", "2") };
 const BAD = { "a.yaml": "kind: [" };
 
-/** One look at the repository, as a pass begins with. */
+/** Fetches and activates the tip, as at the start of a pass. */
 async function look({ stack }: FakeStack): Promise<void> {
   await stack.source.fetch();
   await stack.source.activate();
 }
 
-/** One look and what follows from it. */
+/** Fetches the tip and runs a pass. */
 async function pass({ stack }: FakeStack): Promise<void> {
   await stack.source.fetch();
   await stack.pass();
 }
 
-/** What is in force, and what there is to say about it: `1a2b3c4, 1 problem, refused: unreachable`. */
+/** The active revision and the errors, such as `1a2b3c4, 1 problem, refused: unreachable`. */
 function state({ stack }: FakeStack): string {
   const source = stack.errors.get("source");
   return [
@@ -34,8 +34,8 @@ function shortly(commit: string): string {
   return commit.slice(0, 7);
 }
 
-describe("refreshTip", () => {
-  test("says whether the branch moved", async () => {
+describe("SourceTracker.fetch", () => {
+  test("returns whether the branch moved", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
     const answers = [await fake.stack.source.fetch(), await fake.stack.source.fetch()];
@@ -43,7 +43,7 @@ describe("refreshTip", () => {
     expect([...answers, await fake.stack.source.fetch()]).toEqual([true, false, true]);
   });
 
-  test("a refusal is said once, remembered, and forgotten when it is over", async () => {
+  test("an error is logged once, and cleared after a successful fetch", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
     fake.source.refusal = down;
@@ -58,15 +58,15 @@ describe("refreshTip", () => {
   });
 });
 
-describe("takeRevision", () => {
-  test("a good tip is put in force", async () => {
+describe("SourceTracker.activate", () => {
+  test("a valid tip becomes active", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
     await look(fake);
     expect(state(fake)).toBe(shortly(good));
   });
 
-  test("a bad tip leaves the last good revision in force", async () => {
+  test("an invalid tip leaves the last good revision active", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
     await look(fake);
@@ -75,7 +75,7 @@ describe("takeRevision", () => {
     expect(state(fake)).toBe(`${shortly(good)}, 1 problem`);
   });
 
-  test("a bad tip is parsed once", async () => {
+  test("an invalid tip is parsed once", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
     await look(fake);
@@ -85,7 +85,7 @@ describe("takeRevision", () => {
     expect([before, after]).toEqual([1, 1]);
   });
 
-  test("the commit that mends it is put in force", async () => {
+  test("a commit that fixes the errors becomes active", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
     await look(fake);
@@ -94,7 +94,7 @@ describe("takeRevision", () => {
     expect(state(fake)).toBe(shortly(better));
   });
 
-  test("problems of a bad tip are gone when the branch is set back to the good commit", async () => {
+  test("the errors of an invalid tip are cleared when the branch is reset to the good commit", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
     await look(fake);
@@ -105,14 +105,14 @@ describe("takeRevision", () => {
     expect(state(fake)).toBe(shortly(good));
   });
 
-  test("without any good revision nothing is in force", async () => {
+  test("no revision is active if none was valid", async () => {
     const fake = openFakeStack();
     fake.source.commit(BAD);
     await look(fake);
     expect(state(fake)).toBe("nothing, 1 problem");
   });
 
-  test("the remote is down: what is in force stays in force", async () => {
+  test("the active revision stays while the remote is down", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
     await look(fake);
@@ -122,7 +122,7 @@ describe("takeRevision", () => {
     expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
   });
 
-  test("the remote goes down between the tip and its files: what is in force stays in force", async () => {
+  test("the active revision stays if the remote fails between fetching the tip and reading its files", async () => {
     const fake = openFakeStack();
     const good = fake.source.commit(GOOD);
     await look(fake);
@@ -134,7 +134,7 @@ describe("takeRevision", () => {
   });
 });
 
-/** An agent before this one had the good commit in force and wrote so into the parent. */
+/** An earlier agent had the good commit active, and recorded it in the state ConfigMap. */
 async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
   const before = openFakeStack();
   const good = before.source.commit(GOOD);
@@ -143,15 +143,15 @@ async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: s
   return { fake: openFakeStack({ like: before }), good };
 }
 
-describe("takeRevision after a restart", () => {
-  test("with a bad tip: the revision that the parent names is in force", async () => {
+describe("SourceTracker.activate after a restart", () => {
+  test("an invalid tip activates the recorded revision", async () => {
     const { fake, good } = await restarted();
     fake.source.commit(BAD);
     await look(fake);
     expect(state(fake)).toBe(`${shortly(good)}, 1 problem`);
   });
 
-  test("with a silent remote that still gives out known commits: the parent's revision", async () => {
+  test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
     const { fake, good } = await restarted();
     fake.source.onRequest = (line) => {
       if (line === "tip") throw down;
@@ -160,7 +160,7 @@ describe("takeRevision after a restart", () => {
     expect(state(fake)).toBe(`${shortly(good)}, refused: unreachable`);
   });
 
-  test("with a parent whose commit is lost: nothing, and the refusal says so", async () => {
+  test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
     const { fake } = await restarted();
     await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(BAD);
@@ -168,7 +168,7 @@ describe("takeRevision after a restart", () => {
     expect(state(fake)).toBe("nothing, 1 problem, refused: lost-commit");
   });
 
-  test("with a good tip: the tip", async () => {
+  test("a valid tip becomes active", async () => {
     const { fake } = await restarted();
     const better = fake.source.commit(BETTER);
     await look(fake);
@@ -176,7 +176,7 @@ describe("takeRevision after a restart", () => {
   });
 });
 
-describe("a tip that does not follow what is in force", () => {
+describe("a tip that does not descend from the active revision", () => {
   test.each([
     { relation: "ancestor", says: [] },
     { relation: "unknown", says: [] },
@@ -199,7 +199,7 @@ describe("a tip that does not follow what is in force", () => {
     );
   });
 
-  test("after a restart with another repository in place of the old one", async () => {
+  test("causes a warning after a restart with a different repository", async () => {
     const { fake, good } = await restarted();
     fake.source.forget(good);
     fake.source.commit(BETTER);
@@ -211,7 +211,7 @@ describe("a tip that does not follow what is in force", () => {
     ]);
   });
 
-  test("a remote that does not answer the question is no reason to wait", async () => {
+  test("is applied even if the remote cannot compare the commits", async () => {
     const { fake } = await restarted();
     const better = fake.source.commit(BETTER);
     fake.source.relate = async () => Promise.reject(down);
@@ -219,7 +219,7 @@ describe("a tip that does not follow what is in force", () => {
     expect([state(fake), fake.warnings]).toEqual([shortly(better), []]);
   });
 
-  test("a preview says nothing, nor does who only watches; who acts does", async () => {
+  test("causes a warning only on the leader, not in a preview or on a standby", async () => {
     const { fake } = await restarted();
     fake.source.commit(BETTER);
     fake.source.relation = "diverged";
@@ -233,7 +233,7 @@ describe("a tip that does not follow what is in force", () => {
     expect(fake.warnings).toEqual([expect.stringContaining("history was rewritten")]);
   });
 
-  test("it is told once, also while the cluster does not let the new commit be recorded", async () => {
+  test("causes one warning, even while the new commit cannot be recorded", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
     await pass(fake);
@@ -248,7 +248,7 @@ describe("a tip that does not follow what is in force", () => {
   });
 });
 
-test("a parent that cannot be read keeps no good tip out", async () => {
+test("a valid tip becomes active even if the state ConfigMap is unreadable", async () => {
   const { fake } = await restarted();
   const better = fake.source.commit(BETTER);
   fake.cluster.onRequest = () => {

@@ -22,8 +22,8 @@ async function planOnce({ stack: { source, planning } }: FakeStack) {
   return planning.plan(source.active, { mayWrite: true, isOnlyLook: false });
 }
 
-describe("a confirmation in the parent", () => {
-  test("B11: outlives an agent that cannot hear of its commit", async () => {
+describe("a prune confirmation", () => {
+  test("is kept by an agent that cannot fetch its commit", async () => {
     const agent = openFakeStack();
     agent.source.commit(A);
     await pass(agent);
@@ -40,7 +40,7 @@ describe("a confirmation in the parent", () => {
     expect((await agent.stack.state.read()).content.confirmedPrune).toBe(tip);
   });
 
-  test("B11: makes an agent that has not heard of its commit ask the repository, once", async () => {
+  test("for an unknown commit makes the agent fetch once", async () => {
     const agent = openFakeStack();
     agent.source.commit(A);
     await pass(agent);
@@ -55,7 +55,7 @@ describe("a confirmation in the parent", () => {
     expect(agent.source.requests).not.toContain("tip");
   });
 
-  test("B11: is over once another commit follows the one it is for", async () => {
+  test("is cleared by the next commit", async () => {
     const fake = openFakeStack();
     fake.source.commit(A);
     await pass(fake);
@@ -67,7 +67,7 @@ describe("a confirmation in the parent", () => {
     expect(fake.stack.state.current?.content.confirmedPrune).toBe("");
   });
 
-  test("B11: by its own message counts for that commit alone", async () => {
+  test("in a commit message applies only to that commit", async () => {
     const fake = openFakeStack();
     const confirmed = fake.source.commit(A);
     fake.source.readCommit = async (commit) => ({
@@ -81,8 +81,8 @@ describe("a confirmation in the parent", () => {
   });
 });
 
-describe("a parent that nobody has read", () => {
-  test("a stack may not be written before it is known whether it is suspended", async () => {
+describe("a state ConfigMap that has not been read", () => {
+  test("allows no writes, because it may hold a suspension", async () => {
     const fake = openFakeStack();
     fake.source.commit(A);
     const { plan, index } = await planOnce(fake);
@@ -96,24 +96,27 @@ describe("a parent that nobody has read", () => {
   });
 });
 
-describe("what the watch shows of the parent", () => {
+describe("watch updates of the state ConfigMap", () => {
   test.each([
     ["9007199254740993", "9007199254740992", "seen"],
     ["9007199254740992", "9007199254740993", "known"],
     ["9007199254740993", "9007199254740993", "known"],
     ["10", "9", "seen"],
-  ])("%s is newer than %s: what counts is what was %s", async (seen, known, counts) => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "known" }));
-    const live = withVersion(stack.state.current?.live, known);
-    cluster.read = async () => ({ kind: "present", object: live });
-    stack.state.invalidate();
-    await stack.state.read();
-    stack.state.noticeUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
-    expect(stack.state.current?.content.revision).toBe(counts);
-  });
+  ])(
+    "with watched version %s and known version %s, the %s content is used",
+    async (seen, known, counts) => {
+      const { stack, cluster } = openFakeStack();
+      await stack.state.write(() => ({ revision: "known" }));
+      const live = withVersion(stack.state.current?.live, known);
+      cluster.read = async () => ({ kind: "present", object: live });
+      stack.state.invalidate();
+      await stack.state.read();
+      stack.state.noticeUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
+      expect(stack.state.current?.content.revision).toBe(counts);
+    },
+  );
 
-  test("another set's is not ours to believe", async () => {
+  test("a ConfigMap of another ApplySet is rejected", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "known" }));
     const live = cluster.objects.get(keyFrom(PARENT));
@@ -129,20 +132,23 @@ describe("what the watch shows of the parent", () => {
   });
 });
 
-describe("the parent of an earlier name", () => {
-  test("goes, and what it says was kept", async () => {
+describe("the state ConfigMap of an earlier name", () => {
+  test("is deleted after its content is taken over", async () => {
     const fake = await rename((live) => live);
     await fake.stack.state.deleteEarlier(() => true);
     expect(fake.cluster.writes()).toEqual([`delete ${EARLIER}`]);
     expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
   });
 
-  test.each(["labels", "annotations"])("without our %s it is not ours: it stays", async (key) => {
-    const fake = await rename(without(key));
-    await fake.stack.state.deleteEarlier(() => true);
-    expect(fake.cluster.writes()).toEqual([]);
-    expect(fake.stack.state.current?.content.revision).toBe("");
-  });
+  test.each(["labels", "annotations"])(
+    "is neither used nor deleted if it lacks our %s",
+    async (key) => {
+      const fake = await rename(without(key));
+      await fake.stack.state.deleteEarlier(() => true);
+      expect(fake.cluster.writes()).toEqual([]);
+      expect(fake.stack.state.current?.content.revision).toBe("");
+    },
+  );
 
   test("stays while the stack is suspended", async () => {
     const fake = await rename((live) => live);
@@ -152,8 +158,8 @@ describe("the parent of an earlier name", () => {
   });
 });
 
-describe("takeRevision", () => {
-  test("one turn at a time: what a commit says of itself goes with that commit", async () => {
+describe("SourceTracker.activate", () => {
+  test("concurrent calls run one at a time, so a commit message stays with its commit", async () => {
     const fake = openFakeStack();
     const first = fake.source.commit(A);
     await fake.stack.source.fetch();

@@ -13,7 +13,7 @@ import { keyFrom } from "../../../support/plan/look-builder.ts";
 const PARENT = "ConfigMap/agents/lockstep-shop";
 const APPLY = `apply ${PARENT}`;
 
-/** What the parent on the server says: `ConfigMap,Deployment.apps in shop at c0ffee`. */
+/** Summarizes the stored state, such as `ConfigMap,Deployment.apps in shop at c0ffee`. */
 function stored(cluster: FakeCluster): string {
   const live = cluster.objects.get(keyFrom(PARENT));
   if (live === undefined) return "none";
@@ -21,7 +21,7 @@ function stored(cluster: FakeCluster): string {
   return `${scope.kinds.join(",")} in ${scope.namespaces.join(",")} at ${revision}`;
 }
 
-/** Somebody writes the parent at each of our first writes of it. */
+/** Another client updates the state ConfigMap before each of our next `times` writes. */
 function contend(cluster: FakeCluster, times: number): void {
   let left = times;
   cluster.onRequest = (line) => {
@@ -40,7 +40,7 @@ async function writeAhead(
 }
 
 describe("writeAhead", () => {
-  test("names every kind and namespace before anything is created in them", async () => {
+  test("records every kind and namespace before anything is created in them", async () => {
     const { stack, cluster } = openFakeStack();
     await writeAhead(stack, {
       ids: [idFrom("ConfigMap/shop/a"), idFrom("Deployment.apps/web/b")],
@@ -49,7 +49,7 @@ describe("writeAhead", () => {
     expect(stored(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });
 
-  test("adds to what is there, and sends nothing when nothing is new", async () => {
+  test("adds to the inventory, and sends nothing if nothing is new", async () => {
     const { stack, cluster } = openFakeStack();
     await writeAhead(stack, { ids: [idFrom("Secret/shop/a")], revision: "c0ffee" });
     await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
@@ -61,7 +61,7 @@ describe("writeAhead", () => {
     expect(cluster.writes()).toEqual([APPLY, APPLY]);
   });
 
-  test("names the commit before anything of it is applied, and ends what was confirmed for the one before", async () => {
+  test("records the commit before it is applied, and clears the previous commit's confirmation", async () => {
     const { stack, cluster } = openFakeStack();
     const ids = [idFrom("ConfigMap/shop/a")];
     await writeAhead(stack, { ids, revision: "c0ffee" });
@@ -71,7 +71,7 @@ describe("writeAhead", () => {
     expect(stack.state.current?.content.confirmedPrune).toBe("");
   });
 
-  test("keeps what an agent before us wrote", async () => {
+  test("keeps the inventory of an earlier agent", async () => {
     const before = openFakeStack();
     await writeAhead(before.stack, {
       ids: [idFrom("Deployment.apps/web/b")],
@@ -83,7 +83,7 @@ describe("writeAhead", () => {
   });
 });
 
-describe("writeParent", () => {
+describe("StateStore.write", () => {
   test("equal content sends nothing", async () => {
     const { stack, cluster } = openFakeStack();
     const answers = [
@@ -93,7 +93,7 @@ describe("writeParent", () => {
     expect([answers, cluster.writes()]).toEqual([[true, false], [APPLY]]);
   });
 
-  test("a lost race is run again on what the other wrote", async () => {
+  test("a conflict is retried on the other client's version", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     contend(cluster, 4);
@@ -101,7 +101,7 @@ describe("writeParent", () => {
     expect(stored(cluster)).toBe(" in  at facade");
   });
 
-  test("somebody who never stops is a refusal, after five tries", async () => {
+  test("gives up with a conflict after five attempts", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     const before = cluster.writes().length;
@@ -112,7 +112,7 @@ describe("writeParent", () => {
     expect(cluster.writes().length - before).toBe(5);
   });
 
-  test("a parent that was deleted is made anew", async () => {
+  test("a deleted state ConfigMap is recreated", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     cluster.remove(PARENT);
@@ -127,7 +127,7 @@ describe("writeParent", () => {
     expect(cluster.writes()).toEqual([APPLY, "apply Namespace/agents", APPLY]);
   });
 
-  test("a namespace that may not be created is a refusal that names it", async () => {
+  test("fails if the agent's namespace may not be created", async () => {
     const { stack, cluster } = openFakeStack();
     cluster.namespaces.delete("agents");
     cluster.onRequest = (line) => {
@@ -139,8 +139,8 @@ describe("writeParent", () => {
   });
 });
 
-describe("readStackParent", () => {
-  test("asks once a run", async () => {
+describe("StateStore.read", () => {
+  test("reads the ConfigMap only once", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.read();
     await stack.state.read();
@@ -154,27 +154,30 @@ describe("readStackParent", () => {
       labels: "{}",
     },
     {
-      title: "another set's",
+      title: "another ApplySet's",
       annotations: "{}",
       labels: "{applyset.kubernetes.io/id: applyset-y-v1}",
     },
-  ])("a parent of $title is refused and stays as it is", async ({ annotations, labels }) => {
-    const { stack, cluster } = openFakeStack();
-    const metadata = `{name: lockstep-shop, namespace: agents, annotations: ${annotations}, labels: ${labels}}`;
-    cluster.put(
-      applyObject(
-        undefined,
-        yaml(`{apiVersion: v1, kind: ConfigMap, metadata: ${metadata}}`),
-        "kubectl",
-      ),
-    );
-    await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
-      code: "not-ours",
-    });
-    expect(cluster.writes()).toEqual([]);
-  });
+  ])(
+    "a ConfigMap that is $title is rejected and left unchanged",
+    async ({ annotations, labels }) => {
+      const { stack, cluster } = openFakeStack();
+      const metadata = `{name: lockstep-shop, namespace: agents, annotations: ${annotations}, labels: ${labels}}`;
+      cluster.put(
+        applyObject(
+          undefined,
+          yaml(`{apiVersion: v1, kind: ConfigMap, metadata: ${metadata}}`),
+          "kubectl",
+        ),
+      );
+      await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
+        code: "not-ours",
+      });
+      expect(cluster.writes()).toEqual([]);
+    },
+  );
 
-  test("a parent that cannot be read is no missing parent", async () => {
+  test("an unreadable ConfigMap is not treated as missing", async () => {
     const { stack, cluster } = openFakeStack();
     cluster.onRequest = (line) => {
       if (line.startsWith("read ")) throw new ClusterError("unreachable", "down");

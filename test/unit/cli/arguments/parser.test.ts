@@ -19,7 +19,7 @@ const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
   "run, sync, plan, graph, status, wait, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo, init, check, install, version, completion";
 
-describe("a right command line", () => {
+describe("a valid command line", () => {
   test.each([
     { typed: "run", command: `run ${DEFAULTS}` },
     { typed: "status", command: `status ${DEFAULTS}` },
@@ -106,7 +106,7 @@ describe("a right command line", () => {
   });
 });
 
-describe("a wrong command line", () => {
+describe("an invalid command line", () => {
   test.each([
     { typed: [], problem: `arguments: no command given; expected one of ${COMMANDS}` },
     { typed: ["synk"], problem: 'arguments: unknown command "synk"; did you mean "sync"?' },
@@ -210,7 +210,7 @@ test.each([
 });
 
 describe("the help", () => {
-  test("lists the commands that work and the options of all", () => {
+  test("lists the commands and the global options", () => {
     expect(brief(parseArguments(["--help"], "0.1.0"))).toBe(`help text=${HELP}`);
     expect(brief(parseArguments(["help"], "0.1.0"))).toBe(`help text=${HELP}`);
   });

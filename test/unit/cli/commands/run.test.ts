@@ -15,7 +15,7 @@ function text(surroundings: Surroundings): readonly string[] {
   return tryLines(surroundings).map((line) => paintLine(line, PLAIN));
 }
 
-test("three commands to copy, each below what it does", () => {
+test("the hint has three commands, each below its description", () => {
   expect(text(USUAL)).toEqual([
     "",
     "Everything is in sync; status page at http://127.0.0.1:8080. Try these in another terminal:",
@@ -34,7 +34,7 @@ test("each line fits a terminal of 100 columns", () => {
   expect(text(USUAL).filter((line) => line.length > 100)).toEqual([]);
 });
 
-test("paths that a shell would read otherwise are quoted", () => {
+test("paths with special characters are quoted for the shell", () => {
   const odd = { ...USUAL, kubeconfig: "my work/kubeconfig", repository: "it's/$HOME" };
   const commands = text(odd).filter((line) => line.startsWith("    "));
   expect(commands.map((line) => line.trim().split(" -n ")[0])).toEqual([

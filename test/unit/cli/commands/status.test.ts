@@ -9,16 +9,19 @@ test.each([
   { url: "https://git.example/team/stack", asks: [], says: [] },
   { url: "HTTP://localhost:3000/team/stack", asks: [], says: [] },
   { url: ".lockstep/repository", asks: ["tip"], says: ["not-found"] },
-])("`status` before any agent: the repository $url is asked $asks", async ({ url, asks, says }) => {
-  const { stack, source } = openFakeStack();
-  source.refusal = new SourceError("not-found", "there is no repository yet");
-  const { setup } = stack;
-  const { config } = setup;
-  const unseen = new Reconciler(
-    { ...setup, config: { ...config, source: { ...config.source, url } } },
-    new StackRegistry(),
-  );
-  const status = await describeUnseen(unseen);
-  expect(source.requests).toEqual(asks);
-  expect(status.refusals.map(({ code }) => code)).toEqual(says);
-});
+])(
+  "`status` before the first sync sends $asks to the repository $url",
+  async ({ url, asks, says }) => {
+    const { stack, source } = openFakeStack();
+    source.refusal = new SourceError("not-found", "there is no repository yet");
+    const { setup } = stack;
+    const { config } = setup;
+    const unseen = new Reconciler(
+      { ...setup, config: { ...config, source: { ...config.source, url } } },
+      new StackRegistry(),
+    );
+    const status = await describeUnseen(unseen);
+    expect(source.requests).toEqual(asks);
+    expect(status.refusals.map(({ code }) => code)).toEqual(says);
+  },
+);

@@ -8,7 +8,7 @@ test.each<{ readonly suspension: Suspended["suspension"]; readonly line: string 
   { suspension: undefined, line: "shop: resumed\n" },
   { suspension: HELD, line: "shop: suspended\n" },
   { suspension: TIMED, line: "shop: suspended until 2026-01-01T00:00:00.000Z\n" },
-])("suspend and resume say what they did: $line, and in JSON one document", (row) => {
+])("suspend and resume print $line, or one JSON document", (row) => {
   const { suspension, line } = row;
   const done = { stack: "shop", suspension };
   expect(renderSuspension(done, "text")).toBe(line);

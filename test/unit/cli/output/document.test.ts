@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { renderJson } from "../../../../src/cli/output/document.ts";
 
-test("one document, indented by two, with an end of line", () => {
+test("JSON is indented by two spaces and ends with a newline", () => {
   expect(renderJson({ stacks: [{ name: "shop", inSync: true }] })).toBe(
     `{
   "stacks": [

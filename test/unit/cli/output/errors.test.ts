@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { renderProblems, renderRefusal } from "../../../../src/cli/output/errors.ts";
 import { choosePalette, PLAIN } from "../../../../src/cli/terminal/palette.ts";
 
-describe("problems, one line each", () => {
+describe("validation errors, one line each", () => {
   test.each([
     [
       { where: "shop/web.yaml:12:5", what: "has no name", expected: "a name" },
@@ -22,7 +22,7 @@ describe("problems, one line each", () => {
   });
 });
 
-describe("a refusal in one sentence with what to do", () => {
+describe("an API or Git error is one sentence with advice", () => {
   test.each([
     [
       "",

@@ -30,13 +30,13 @@ test.each([
   { title: "all in sync", stacks: [inSync, inSync], code: 0 },
   { title: "drift was reverted", stacks: [reverted], code: 0 },
   { title: "an object is held", stacks: [inSync, held], code: 1 },
-  { title: "an object was refused", stacks: [refusedObject], code: 1 },
-  { title: "a component has problems", stacks: [cycle], code: 1 },
-  { title: "the tip has problems and an older commit is in force", stacks: [badTip], code: 2 },
-  { title: "the first commit has problems", stacks: [badFirst], code: 2 },
-  { title: "the cluster refused the whole", stacks: [unreachable], code: 3 },
+  { title: "an object was rejected", stacks: [refusedObject], code: 1 },
+  { title: "there is a dependency cycle", stacks: [cycle], code: 1 },
+  { title: "the tip is invalid and an older commit is active", stacks: [badTip], code: 2 },
+  { title: "the first commit is invalid", stacks: [badFirst], code: 2 },
+  { title: "the cluster is unreachable", stacks: [unreachable], code: 3 },
   { title: "the worst of several counts", stacks: [held, unreachable, badTip, inSync], code: 3 },
-  { title: "a refused tip is worse than a held object", stacks: [held, badTip], code: 2 },
+  { title: "an invalid tip is worse than a held object", stacks: [held, badTip], code: 2 },
 ])("$title → $code", ({ stacks, code }) => {
   expect(chooseExitCode({ stacks })).toBe(code);
 });

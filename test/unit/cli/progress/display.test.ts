@@ -15,7 +15,10 @@ const drift = driftStatus(WEB, { path: "/spec/template/spec/containers/[name=web
 // oxlint-disable-next-line no-control-regex -- what moves the cursor and clears
 const MOVES = /\u001B\[\d*[A-Z]|\r/g;
 
-/** Progress on a terminal of 60 columns, or in a pipe; and what it wrote, without the moves of the cursor. */
+/**
+ * Progress on a 60-column terminal or in a pipe. `written` returns the output without cursor
+ * movements.
+ */
 function open(
   isTerminal: boolean,
   now = () => NOW_MS,
@@ -40,7 +43,7 @@ function open(
   };
 }
 
-test("on a terminal drift stays above the frame, whole, in words that are not cut", () => {
+test("on a terminal, drift is printed above the frame and wrapped at spaces", () => {
   const progress = open(true);
   progress.show(calm);
   progress.written();
@@ -54,7 +57,7 @@ test("on a terminal drift stays above the frame, whole, in words that are not cu
   ]);
 });
 
-test("the same drift is told once", () => {
+test("the same drift is printed once", () => {
   const progress = open(true);
   progress.show(calm);
   progress.show({ ...calm, drift: [drift] });
@@ -63,7 +66,7 @@ test("the same drift is told once", () => {
   expect(progress.written().filter((line) => line.includes("drift"))).toEqual([]);
 });
 
-test("in a pipe it is one line", () => {
+test("in a pipe, drift is one line", () => {
   const progress = open(false);
   progress.show(calm);
   progress.written();
@@ -73,7 +76,7 @@ test("in a pipe it is one line", () => {
   ]);
 });
 
-test("a watcher says in a pipe once who holds the stack, and nothing of what that one does", () => {
+test("in a pipe, a standby names the leader once and does not print its work", () => {
   const progress = open(false);
   const other = { ...calm, revision: "5d6e7f8a9b", inSync: false };
   progress.show(calm, "host\u001B[2J_1");
@@ -91,7 +94,7 @@ test("a watcher says in a pipe once who holds the stack, and nothing of what tha
   ]);
 });
 
-test("a watcher's frame on a terminal says who holds the stack, until it is its own", () => {
+test("on a terminal, a standby's frame names the leader until it takes over", () => {
   const progress = open(true);
   progress.show({ ...calm, drift: [drift] }, "host_1");
   expect(progress.written()).toEqual([
@@ -106,25 +109,22 @@ test("a watcher's frame on a terminal says who holds the stack, until it is its 
 test.each([
   { where: "on a terminal", isTerminal: true },
   { where: "in a pipe", isTerminal: false },
-])(
-  "$where, after a takeover, reverts of the other agent are not told as ours",
-  ({ isTerminal }) => {
-    let nowMs = NOW_MS - 600_000;
-    const progress = open(isTerminal, () => nowMs);
-    const path = "/spec/paused";
-    const before = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
-    progress.show(calm);
-    progress.show({ ...calm, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
-    nowMs = NOW_MS - 60_000;
-    progress.show({ ...calm, drift: [before] }, "host_1");
-    progress.written();
-    nowMs = NOW_MS;
-    const theirs = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
-    progress.show({ ...calm, drift: [driftStatus(WEB, { path, seenAt: ago(1) }), theirs, before] });
-    const told = progress.written().filter((line) => line.includes("drift:"));
-    expect(told.length).toBe(1);
-    expect(told[0]).toContain("kubectl-edit changed");
-    progress.show({ ...calm, drift: [driftStatus(WEB, { seenAt: ago(2) })] });
-    expect(progress.written().filter((line) => line.includes("drift:")).length).toBe(1);
-  },
-);
+])("$where, the previous leader's reverts are not printed after a takeover", ({ isTerminal }) => {
+  let nowMs = NOW_MS - 600_000;
+  const progress = open(isTerminal, () => nowMs);
+  const path = "/spec/paused";
+  const before = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
+  progress.show(calm);
+  progress.show({ ...calm, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
+  nowMs = NOW_MS - 60_000;
+  progress.show({ ...calm, drift: [before] }, "host_1");
+  progress.written();
+  nowMs = NOW_MS;
+  const theirs = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
+  progress.show({ ...calm, drift: [driftStatus(WEB, { path, seenAt: ago(1) }), theirs, before] });
+  const told = progress.written().filter((line) => line.includes("drift:"));
+  expect(told.length).toBe(1);
+  expect(told[0]).toContain("kubectl-edit changed");
+  progress.show({ ...calm, drift: [driftStatus(WEB, { seenAt: ago(2) })] });
+  expect(progress.written().filter((line) => line.includes("drift:")).length).toBe(1);
+});

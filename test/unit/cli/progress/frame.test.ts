@@ -50,13 +50,13 @@ test("a row per tier, with what its objects wait for", () => {
 });
 
 describe("a small terminal", () => {
-  test("narrow: lines are cut", () => {
+  test("lines are cut to the width", () => {
     expect(progressFrame([stackStatus()], { ...view, columns: 21 })).toEqual([
       "shop: in sync at 1a…",
     ]);
   });
 
-  test("low: tiers at rest go first, then what is below is counted", () => {
+  test("with few rows, settled tiers are dropped first, and then the remaining lines are counted", () => {
     const [head, refusal, , tier1, tier2, stall, wait] = whole;
     expect(progressFrame([stack], { ...view, rows: 7 })).toEqual([
       head,

@@ -33,7 +33,7 @@ function api(written: Partial<ObjectStatus> = {}): ObjectStatus {
   return objectStatus(API, { tier: 1, version: oldVersion, ...written });
 }
 
-/** Seen so many seconds ago. */
+/** The drift of a deleted `db`, seen this many seconds ago. */
 function deletedDb(seconds: number): DriftStatus {
   return driftStatus(DB, {
     class: "missing",
@@ -49,7 +49,7 @@ function deletedDb(seconds: number): DriftStatus {
 const behind = blockerStatus(DB, { want: "2.0.0", have: "1.0.0", since: ago(0) });
 const heldApi = api({ phase: "DelayingChanges", blockers: [behind] });
 
-test("an upgrade, told step by step", () => {
+test("an upgrade is printed step by step", () => {
   const steps: readonly StackStatus[] = [
     stackStatus({ objects: [objectStatus(DB), objectStatus(API, { tier: 1 })] }),
     stackStatus({
@@ -102,7 +102,7 @@ test("an upgrade, told step by step", () => {
 });
 
 describe("at the start", () => {
-  test("what is ready already is not told, what is not is", () => {
+  test("only objects that are not ready are printed", () => {
     const stalled = api({
       phase: "Stalled",
       cause: { pod: "api-1", reason: "CrashLoopBackOff", message: "back-off 5m" },
@@ -117,7 +117,7 @@ describe("at the start", () => {
     ]);
   });
 
-  test("drift that was over before this run is not told again, other drift is", () => {
+  test("drift that ended before this run is omitted, and other drift is printed", () => {
     const objects = [objectStatus(DB), objectStatus(API, { action: "revert" })];
     const drift = [
       driftStatus("ConfigMap/shop/a", { action: "failed", seenAt: ago(3600) }),
@@ -133,7 +133,7 @@ describe("at the start", () => {
     ]);
   });
 
-  test("what this very pass applied is told as that", () => {
+  test("objects that this pass applied are printed as applied", () => {
     const applied = api({ action: "apply", phase: "ApplyingChanges" });
     expect(lines(undefined, stackStatus({ objects: [objectStatus(DB), applied] }))).toEqual([
       "shop: syncing commit 1a2b3c4",
@@ -141,14 +141,14 @@ describe("at the start", () => {
     ]);
   });
 
-  test("a stack that is off takes no commit, and is not in sync", () => {
+  test("a stack that is off is reported as off, without a commit", () => {
     const objects = [objectStatus(DB, { phase: "Skipped", action: "skip", mode: "off" })];
     expect(lines(undefined, stackStatus({ inSync: true, objects }))).toEqual([
       "shop: off (mode: off in the configuration), not checked or synced",
     ]);
   });
 
-  test("an empty status says nothing", () => {
+  test("an empty status prints nothing", () => {
     expect(lines(undefined, stackStatus({ revision: "", inSync: false }))).toEqual([]);
   });
 });
@@ -188,7 +188,7 @@ describe("one change, one line", () => {
       told: ["drift: StatefulSet/shop/db: somebody deleted it, seen 5s ago: reverted"],
     },
     {
-      title: "problem and refusal, once",
+      title: "a validation error and an API error, once each",
       from: stackStatus({ inSync: false, problems: [problem] }),
       to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
       told: [
@@ -196,7 +196,7 @@ describe("one change, one line", () => {
       ],
     },
     {
-      title: "what was deleted to be made anew",
+      title: "an object that was deleted to be recreated",
       from: stackStatus({ objects: [db()] }),
       to: stackStatus({ objects: [db({ phase: "DelayingChanges", appliedRevision: "" })] }),
       told: [],
@@ -271,7 +271,7 @@ describe("a large stack", () => {
     return lines(stackStatus({ objects: ready }), stackStatus({ objects, inSync: false }));
   }
 
-  test("more than three objects with the same news share a line", () => {
+  test("more than three objects with the same change share a line", () => {
     expect(changed(3, { phase: "ApplyingChanges" })).toHaveLength(3);
     expect(changed(4, { phase: "ApplyingChanges" })).toEqual([
       "shop: ConfigMap/shop/c0 and 3 more are rolling out",

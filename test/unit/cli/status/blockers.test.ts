@@ -67,7 +67,7 @@ describe("each reason in words", () => {
     );
   });
 
-  test("OwnedByOther: the object itself belongs to somebody and waits for nobody", () => {
+  test("OwnedByOther names the owner instead of a dependency", () => {
     const want = "lockstep.dev/take-over: billing in Git";
     const blocker = blockerStatus("ConfigMap/shop/a", {
       reason: "OwnedByOther",
@@ -95,7 +95,7 @@ test.each([
   ["just now", ago(0), "(VersionBehind)"],
   ["for an unknown time", "", "(VersionBehind)"],
   ["for hours", ago(7500), "(VersionBehind, for 2h5m)"],
-])("shut %s", (_title, since, note) => {
+])("a gate that has been closed %s", (_title, since, note) => {
   expect(describeBlocker(blockerStatus("A/b", { since }), view)).toBe(
     `waits for A/b: it runs 8.19.2, 9.1.0 wanted ${note}`,
   );

@@ -16,7 +16,7 @@ const FIGHT: FightStatus = {
 
 const TOLD = "painter changed data.x 7 times: further reverts are rate-limited, last 1m ago";
 
-/** What the status says of a fight. */
+/** The status line of a fight. */
 function told(fight: FightStatus): string {
   const lines = listRemarks(stackStatus({ fights: [fight] }), { nowMs: NOW_MS, tense: "done" });
   return lines
@@ -29,11 +29,11 @@ test.each([
   [90_000, `${TOLD}, next revert in 1m`],
   [20_000, `${TOLD}, next revert in 20s`],
   [-1_000, `${TOLD}, next revert now`],
-])("W1: a contested path says when it is taken back: in %d ms", (inMs, text) => {
+])("a contested field shows its next revert in %d ms", (inMs, text) => {
   const nextRevertAt = new Date(NOW_MS + inMs).toISOString();
   expect(told({ ...FIGHT, nextRevertAt })).toContain(text);
 });
 
-test("W1: one that nobody holds now has no time", () => {
+test("a fight without a pending revert shows no time for it", () => {
   expect(told(FIGHT).endsWith(TOLD)).toBe(true);
 });

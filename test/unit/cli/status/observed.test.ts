@@ -40,7 +40,7 @@ test.each([
     ],
   },
   {
-    title: "an observed object that a person requested a revert of once",
+    title: "an observed object with a revert request",
     stack: stackStatus({
       inSync: false,
       objects: [

@@ -18,25 +18,25 @@ interface Row {
 
 test.each<Row>([
   {
-    title: "one is new",
+    title: "a new orphan",
     from: [],
     to: [orphan("a", "keep", "pruning is off")],
     told: ["orphan: ConfigMap/shop/a: no longer in Git, kept: pruning is off"],
   },
   {
-    title: "some are held for one reason, of which one was known",
+    title: "several orphans with one hold, of which one was printed before",
     from: [orphan("a", "hold", "too many of 3")],
     to: ["a", "b", "c"].map((name) => orphan(name, "hold", "too many")),
     told: ["orphan: ConfigMap/shop/b and 1 more: no longer in Git, not deleted yet: too many"],
   },
   {
-    title: "what was held is deleted",
+    title: "a held orphan that is deleted",
     from: [orphan("a", "hold", "too many")],
     to: [orphan("a", "prune", "")],
     told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted"],
   },
   {
-    title: "one takes data with it",
+    title: "a delete that loses data",
     from: [],
     to: [{ ...orphan("a", "prune", ""), dataLoss: "all of it" }],
     told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],

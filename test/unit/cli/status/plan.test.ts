@@ -18,7 +18,7 @@ function text(...stacks: readonly StackStatus[]): string {
   return renderPlan({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
-test("all that a sync would do: take-overs first, then by tier, then the counts", () => {
+test("a plan lists take-overs first, then the tiers, then the counts", () => {
   const upgrade = { declared: "9.1.0", running: ["8.19.2"] };
   const stack = stackStatus({
     inSync: false,
@@ -124,7 +124,7 @@ test.each([
     lines: ["shop: what a sync of 1a2b3c4 would do", "  nothing to do; nothing was written"],
   },
   {
-    title: "a tip with problems",
+    title: "an invalid tip",
     stack: stackStatus({
       inSync: false,
       tip: "5d6e7f8a9b",
@@ -154,7 +154,7 @@ test.each([
     ],
   },
   {
-    title: "a first commit with problems",
+    title: "an invalid first commit",
     stack: stackStatus({
       inSync: false,
       revision: "",
@@ -168,7 +168,7 @@ test.each([
     ],
   },
   {
-    title: "a world that let nothing be looked at",
+    title: "an error that prevents any plan",
     stack: stackStatus({
       inSync: false,
       revision: "",
@@ -181,7 +181,7 @@ test.each([
     ],
   },
   {
-    title: "a repository that does not answer, with a commit in force",
+    title: "an unreachable repository, with an active revision",
     stack: stackStatus({
       inSync: false,
       objects: [objectStatus(WEB)],
@@ -239,7 +239,7 @@ test.each([
   expect(text(stack)).toBe(`${lines.join("\n")}\n`);
 });
 
-test("what a sync would only give up", () => {
+test("a plan lists fields that would only be released", () => {
   const released = { action: "keep", releases: ["/spec/replicas"] } as const;
   const lines = text(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
   expect(lines.slice(2, 5)).toEqual([

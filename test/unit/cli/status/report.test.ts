@@ -19,7 +19,7 @@ function text(...stacks: readonly StackStatus[]): string {
   return renderStatus({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
-describe("the sentence about a stack", () => {
+describe("the summary of a stack", () => {
   const held = objectStatus(KB, { phase: "DelayingChanges", blockers: [blockerStatus(ES)] });
   const applying = objectStatus(ES, { phase: "ApplyingChanges" });
   const stalled = objectStatus(WEB, { phase: "Stalled" });
@@ -108,7 +108,7 @@ describe("the sentence about a stack", () => {
   });
 });
 
-test("what was refused is said once, at the top; beside the object stands only its code", () => {
+test("an API error is printed once at the top, and only its code beside the object", () => {
   const message = `${WEB}: spec.replicas: Invalid value: -1`;
   const stalled = { phase: "Stalled", cause: { pod: "", reason: "invalid", message } } as const;
   const stack = stackStatus({
@@ -125,7 +125,7 @@ test("what was refused is said once, at the top; beside the object stands only i
 `);
 });
 
-test("everything about a stack, the worst first", () => {
+test("the full status lists the worst findings first", () => {
   const stack = stackStatus({
     objects: [
       objectStatus("Namespace/elastic"),
@@ -194,7 +194,7 @@ logs: in sync at 1a2b3c4 (0 objects)
   );
 });
 
-test("ten differences are told, the rest is counted", () => {
+test("ten drifts are listed, and the rest are counted", () => {
   const drift = Array.from({ length: 12 }, (_, index) =>
     driftStatus(WEB, { path: `/data/k${index}` }),
   );
@@ -208,7 +208,7 @@ test("ten differences are told, the rest is counted", () => {
   expect(text(stackStatus({ drift: drift.slice(0, 10) }))).not.toContain("more");
 });
 
-test("beyond 20 objects at rest, each tier only counts them", () => {
+test("with more than 20 settled objects, each tier only counts them", () => {
   const settings = Array.from({ length: 20 }, (_, index) =>
     objectStatus(`ConfigMap/shop/c${index}`),
   );

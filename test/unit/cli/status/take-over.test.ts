@@ -5,7 +5,7 @@ import { objectStatus, stackStatus } from "../../../support/documents/status-bui
 
 const WEB = "Deployment.apps/shop/web";
 
-test("a take-over that restarts nothing, one that does, and a change of what is ours", () => {
+test("a plan mentions pod restarts for take-overs and for ordinary changes", () => {
   const stack = stackStatus({
     inSync: false,
     objects: [

@@ -38,7 +38,7 @@ test.each([
   expect(ageText(ago(seconds), NOW_MS)).toBe(text);
 });
 
-test("no time has no age", () => {
+test("an invalid time has no age", () => {
   expect([ageText("", NOW_MS), ageText("yesterday", NOW_MS)]).toEqual(["", ""]);
 });
 

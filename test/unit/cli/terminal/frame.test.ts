@@ -83,7 +83,7 @@ describe("a frame on a terminal", () => {
     ]);
   });
 
-  test("each change is one write, and no change is none", () => {
+  test("each change is one write, and an unchanged frame writes nothing", () => {
     const screen = new Screen(40);
     const frame = openTerminalFrame(screen);
     frame.draw(["one", "two"]);
@@ -115,7 +115,7 @@ describe("a frame on a terminal", () => {
     expect(screen.text()).toBe("in sync\nresult\nanother frame");
   });
 
-  test("a window that became narrower is cleaned of the wrapped lines", () => {
+  test("wrapped lines are cleared after the window becomes narrower", () => {
     const screen = new Screen(40);
     screen.write("$\n");
     const frame = openTerminalFrame(screen);

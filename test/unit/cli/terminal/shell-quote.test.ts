@@ -8,6 +8,6 @@ test.each([
   ["it's", String.raw`'it'\''s'`],
   ["$(rm -r .)", "'$(rm -r .)'"],
   ["", "''"],
-])("%s is typed as %s", (word, typed) => {
+])("%s is quoted as %s", (word, typed) => {
   expect(shellText(word)).toBe(typed);
 });

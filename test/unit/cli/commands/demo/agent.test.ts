@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { openStatusFeed } from "../../../../../src/cli/commands/demo/agent.ts";
 import { stackStatus } from "../../../../support/documents/status-builder.ts";
 
-test("`until` takes the present status, or the first of the next ones that fits", async () => {
+test("`until` resolves with the current status, or the first later one that matches", async () => {
   const feed = openStatusFeed();
   const later = feed.until(({ writes }) => writes >= 2);
   feed.take(stackStatus({ writes: 1 }));
@@ -12,7 +12,7 @@ test("`until` takes the present status, or the first of the next ones that fits"
   expect((await feed.until(({ writes }) => writes > 0)).writes).toBe(3);
 });
 
-test("who stops following hears no more", () => {
+test("a listener gets no statuses after it unsubscribes", () => {
   const feed = openStatusFeed();
   const heard: number[] = [];
   const stop = feed.follow(({ writes }) => heard.push(writes));

@@ -17,14 +17,14 @@ flowchart
 \`\`\`
 `;
 
-test("the excerpt ends before the picture", () => {
+test("the excerpt ends before the diagram", () => {
   expect(excerptReport(REPORT).split("\n").at(-1)).toBe("| reverted | `night-scaler` |");
 });
 
-test("a report without a picture is whole", () => {
+test("a report without a diagram is not shortened", () => {
   expect(excerptReport("# Drift\n\ntext\n")).toBe("# Drift\n\ntext");
 });
 
-test("the rows that name somebody", () => {
+test("finds the table rows that name a field manager", () => {
   expect(rowsNaming("night-scaler", REPORT)).toEqual(["| reverted | `night-scaler` |"]);
 });

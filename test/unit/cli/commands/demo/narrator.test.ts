@@ -28,7 +28,7 @@ function open(columns: number, palette = PLAIN): Told {
   return { narrator, clock, paused, text: () => text };
 }
 
-test("an act in a pipe is plain text in the columns that there are", async () => {
+test("in a pipe, an act is plain text that is wrapped to the width", async () => {
   const { narrator, clock, text } = open(40);
   narrator.title("Act 1: install");
   await narrator.say(["Watch the order in which everything goes."]);
@@ -57,7 +57,7 @@ test("an act in a pipe is plain text in the columns that there are", async () =>
   ]);
 });
 
-test("the longer the text, the longer the time to read", async () => {
+test("the pause grows with the number of words", async () => {
   const { narrator, paused } = open(80);
   await narrator.say(["Three short words."]);
   await narrator.say(["Here are", "six words in two paragraphs."]);
@@ -65,7 +65,7 @@ test("the longer the text, the longer the time to read", async () => {
   expect((paused[1] ?? 0) / (paused[0] ?? 1)).toBeCloseTo(7 / 3);
 });
 
-test("colours only with a palette, and never from the text", () => {
+test("colours come from the palette, never from the text", () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
   const coloured = open(80, palette);
   coloured.narrator.news([{ label: "drift", tone: "bad", text: "\u001B[41mred" }]);

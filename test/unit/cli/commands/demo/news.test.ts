@@ -61,7 +61,7 @@ const last = stackStatus({
   })),
 });
 
-test("an upgrade: causes before effects, and each wait once", () => {
+test("an upgrade prints causes before effects, and each wait once", () => {
   const steps = [start, first, { ...first, writes: 5 }, second, last];
   expect(steps.slice(1).map((step, index) => brief(steps[index], step))).toEqual([
     [
@@ -74,7 +74,7 @@ test("an upgrade: causes before effects, and each wait once", () => {
   ]);
 });
 
-test("an install: objects that go together stand in one line, by tier", () => {
+test("an install prints objects that change together on one line per tier", () => {
   const objects = [
     objectStatus("Namespace/shop", { phase: "ApplyingChanges" }),
     objectStatus("Namespace/elastic", { phase: "ApplyingChanges" }),
@@ -88,7 +88,7 @@ test("an install: objects that go together stand in one line, by tier", () => {
   ]);
 });
 
-test("drift, told once, and a stall", () => {
+test("drift is printed once, and a stall with its reason", () => {
   const drifted = { ...last, drift: [driftStatus(DB)] };
   expect(brief(last, drifted)).toEqual([
     "drift: Deployment/shop/db: kubectl-edit changed spec.replicas from 3 to 5: reverted",

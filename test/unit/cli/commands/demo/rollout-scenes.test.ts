@@ -10,7 +10,7 @@ import { paintLine } from "../../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
 import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
-test("each changed line, with what is new at its end", () => {
+test("lists each changed line with its new ending", () => {
   const files = [
     {
       path: "shop/db.yaml",
@@ -51,7 +51,7 @@ test.each([
   expect(raiseVersions(path, before)).toBe(after);
 });
 
-test("the example: all six versions move", () => {
+test("raises all six versions in the example", () => {
   const changed = ["shop", "elastic"].flatMap((folder) =>
     readdirSync(join(EXAMPLE, folder))
       .map((name) => `${folder}/${name}`)
@@ -108,7 +108,7 @@ test.each<Row>([
   );
 });
 
-test("a target that the stack does not have says nothing", () => {
+test("an edge to a target outside the stack is ignored", () => {
   const kind = { gate: "lockstep", origin: "", informational: false, unversioned: false };
   const edge = { from: "A/a", to: "B/b", ...kind };
   expect(findAhead(stackStatus(), [edge])).toEqual([]);
